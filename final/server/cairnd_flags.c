@@ -18,6 +18,7 @@
 #include "placer.h"
 #include "quic.h"
 #include "range_splitter.h"
+#include "sql_program.h"
 #include "sql_retention.h"
 #include "sql_spill.h"
 
@@ -416,6 +417,7 @@ void cairnd_flags_parse(int argc, char **argv, struct cairnd_flags *flags) {
     const char *range_size = getenv("CAIRN_RANGE_SIZE"); /* so that tests need not load much */
     if (range_size != NULL && !parse_size(range_size, &flags->node.range_size_bytes))
         fprintf(stderr, "cairnd: CAIRN_RANGE_SIZE=%s is ignored\n", range_size);
+    sql_program_checks_enabled = getenv("CAIRN_CHECK_PROGRAMS") != NULL;
     read_flags(argc, argv, flags);
     check_flags(flags);
     flags->node.founders = flags->founders.items;

@@ -4,12 +4,14 @@
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
+#include "sql_program.h"
 #include "sql_session_internal.h"
 #include "txn_internal.h"
 
 void fixture_start(struct fixture *fixture) {
     struct log log;
     struct error error;
+    sql_program_checks_enabled = true;
     log_init_null(&log);
     *fixture = (struct fixture){.env = env_uv_new(&log)};
     struct engine_options engine = {.dir = harness_tmpdir()};

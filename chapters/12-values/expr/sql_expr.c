@@ -13,6 +13,25 @@ const struct sql_expr *sql_expr_strip_relabel(const struct sql_expr *expr) {
     return expr;
 }
 
+const struct sql_expr *sql_expr_strip_widening(const struct sql_expr *expr) {
+    while (expr->kind == SQL_EXPR_CAST) {
+        const struct sql_expr *arg = expr->args[0];
+        bool relabel = expr->cast.cast != NULL && expr->cast.cast->function == NULL &&
+                       sql_type_storage(expr->type) == sql_type_storage(arg->type);
+        bool wider =
+            sql_type_is_integer(expr->type) && sql_type_is_integer(arg->type) &&
+            sql_type_info(expr->type)->length_bytes > sql_type_info(arg->type)->length_bytes;
+        if (expr->typmod >= 0 || (!relabel && !wider)) break;
+        expr = arg;
+    }
+    return expr;
+}
+
+const char *sql_expr_operator(const struct sql_expr *expr) {
+    if (expr->kind != SQL_EXPR_CALL || !expr->call.is_operator || expr->arg_count != 2) return NULL;
+    return expr->call.function->name;
+}
+
 bool sql_expr_returns_rows(const struct sql_expr *expr) {
     return expr->kind == SQL_EXPR_CALL && expr->call.function->rows != NULL;
 }
@@ -73,7 +92,7 @@ static bool prints_by_clock(const struct sql_expr *call) {
     return false;
 }
 
-bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
+bool sql_expr_node_may_be_stored(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_CAST && expr->enumeration) return false;
     if (expr->kind == SQL_EXPR_CAST) return !sql_cast_needs_clock(expr->args[0]->type, expr->type);
     if (expr->kind == SQL_EXPR_CALL && expr->call.function->schema) return false;
@@ -97,6 +116,22 @@ enum sql_collation sql_expr_collation(const struct sql_expr *expr) {
 
 static enum sql_type element_or_self(enum sql_type type) {
     return sql_type_is_array(type) ? sql_type_element(type) : type;
+}
+
+/* Does it convert between an OID, such as a regclass, and the object's name? */
+static bool needs_catalog(const struct sql_expr *expr) {
+    if (expr->kind != SQL_EXPR_CAST && expr->kind != SQL_EXPR_CALL) return false;
+    enum sql_type to = element_or_self(expr->type);
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        enum sql_type from = element_or_self(expr->args[i]->type);
+        if (sql_type_is_object(from) && sql_type_is_string(to)) return true;
+        if (sql_type_is_string(from) && sql_type_is_object(to)) return true;
+    }
+    return false;
+}
+
+bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
+    return sql_expr_node_may_be_stored(expr) && !needs_catalog(expr);
 }
 
 /* Functions such as encode() take a bytea as such. Casts, and functions of any type, may print

@@ -204,6 +204,8 @@ bool sql_expr_returns_rows(const struct sql_expr *expr);
 bool sql_expr_is_volatile(const struct sql_expr *expr);
 /* Does what the node itself does depend on its arguments alone? */
 bool sql_expr_node_is_immutable(const struct sql_expr *expr);
+/* The same for an index or a generated column, which may also use the names of objects. */
+bool sql_expr_node_may_be_stored(const struct sql_expr *expr);
 /* The collation that a bound expression, or its arguments, take from a column that was declared
  * with one; otherwise NONE. */
 enum sql_collation sql_expr_collation(const struct sql_expr *expr);
@@ -211,6 +213,12 @@ enum sql_collation sql_expr_input_collation(const struct sql_expr *expr);
 /* What is below casts that leave value and order as they are (varchar to text, int4 to int8): the
  * planner looks through them for a key column. */
 const struct sql_expr *sql_expr_strip_relabel(const struct sql_expr *expr);
+/* Below casts that change nothing in the order of values: relabels, wider integers. */
+const struct sql_expr *sql_expr_strip_widening(const struct sql_expr *expr);
+/* "=", "<"... if it is a call of that operator, else NULL. */
+const char *sql_expr_operator(const struct sql_expr *expr);
+/* Is `wanted` true of every row of which `known` is? False if in doubt. */
+bool sql_expr_implies(const struct sql_expr *known, const struct sql_expr *wanted);
 /* Work for one row, in calls of functions: which of several conditions to try first. */
 uint32_t sql_expr_cost(const struct sql_expr *expr);
 /* The same tree: kinds, types, functions, constants, columns; positions do not count. */

@@ -29,17 +29,9 @@ static bool is_over(const struct sql_index *index, struct sql_expr *const *targe
     return index->unique && index->state == SQL_PUBLIC;
 }
 
-/* Does the clause's WHERE repeat each condition of an index's predicate? Either may be NULL. */
-static bool repeats(const struct sql_expr *where, const struct sql_expr *predicate) {
-    if (predicate == NULL || where == NULL) return predicate == NULL;
-    if (predicate->kind == SQL_EXPR_AND) {
-        for (uint32_t i = 0; i < predicate->arg_count; i++)
-            if (!repeats(where, predicate->args[i])) return false;
-        return true;
-    }
-    for (uint32_t i = 0; where->kind == SQL_EXPR_AND && i < where->arg_count; i++)
-        if (repeats(where->args[i], predicate)) return true;
-    return sql_expr_equal(where, predicate);
+/* Does the clause's WHERE imply an index's predicate? Either may be NULL. */
+static bool implies(const struct sql_expr *where, const struct sql_expr *predicate) {
+    return predicate == NULL || (where != NULL && sql_expr_implies(where, predicate));
 }
 
 static bool forget_session(void *arg, struct sql_expr *node) {
@@ -73,7 +65,7 @@ static enum status by_columns(struct binder *binder, const struct ast_conflict *
     if (conflict->target_where != NULL) TRY(bind_target(binder, conflict->target_where, &where));
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
-        if (is_over(index, targets, count) && repeats(where, index->bound_predicate))
+        if (is_over(index, targets, count) && implies(where, index->bound_predicate))
             add_arbiter(binder, out, i);
     }
     if (out->index_count > 0) return STATUS_OK;

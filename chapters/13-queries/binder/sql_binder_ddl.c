@@ -203,7 +203,7 @@ enum status bind_columns(struct binder *binder, const struct ast_create_table *c
 /* What is wrong with a node of a generated column's value, if anything. */
 static enum status check_generated_node(struct binder *binder, const struct sql_table *table,
                                         const struct sql_expr *expr) {
-    if (!sql_expr_node_is_immutable(expr) && !sql_expr_calls_immutable_routine(expr)) {
+    if (!sql_expr_node_may_be_stored(expr) && !sql_expr_calls_immutable_routine(expr)) {
         return sql_error_set(binder->error, "42P17", "generation expression is not immutable");
     }
     if (expr->kind == SQL_EXPR_COLUMN &&

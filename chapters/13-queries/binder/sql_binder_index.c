@@ -101,7 +101,7 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
                              "there is no parameter $%u", node->param + 1);
     } else if (sql_expr_calls_immutable_routine(node)) {
         constancy->status = check_routine(constancy, node);
-    } else if (sql_expr_node_is_immutable(node) || (constancy->is_folded && takes_zone)) {
+    } else if (sql_expr_node_may_be_stored(node) || (constancy->is_folded && takes_zone)) {
         return true;
     } else if (node->kind == SQL_EXPR_CALL && strcmp(node->call.function->name, "timezone") == 0) {
         constancy->status = sql_error_set(

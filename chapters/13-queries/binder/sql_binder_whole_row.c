@@ -41,6 +41,7 @@ static enum status build_row_call(struct binder *binder, const char *name, struc
                            (struct sql_call_options){0}, position, out, binder->error));
     (*out)->args = args;
     (*out)->arg_count = (uint32_t)count;
+    TRY(sql_build_json_names(binder->build, *out, binder->error));
     return sql_arena_check(binder->arena, binder->error);
 }
 

@@ -237,7 +237,7 @@ static enum status build_aggregate(struct sql_build *build, struct slice name,
         TRY(sql_build_boolean(build, options.filter, "FILTER", &expr->aggregate.filter, error));
     }
     *out = expr;
-    return STATUS_OK;
+    return sql_build_json_names(build, expr, error);
 }
 
 /* int4('7'), text(5): a type's catalog name called like a function is a cast (10.3, step 3). */
@@ -308,7 +308,20 @@ static enum status build_plain(struct sql_build *build, struct slice name, struc
     if (options.star || options.distinct || options.filter != NULL) {
         return not_an_aggregate(name, options, position, error);
     }
-    return make_call(build, &resolved, args, arg_count, position, out, error);
+    TRY(make_call(build, &resolved, args, arg_count, position, out, error));
+    return sql_build_json_names(build, *out, error);
+}
+
+enum status sql_build_json_names(struct sql_build *build, struct sql_expr *call,
+                                 struct sql_error *error) {
+    if (call->type != SQL_JSON && call->type != SQL_JSONB) return STATUS_OK;
+    for (uint32_t i = 0; i < call->arg_count; i++) {
+        struct sql_expr *arg = call->args[i];
+        if (!sql_type_has_names(arg->type)) continue;
+        enum sql_type text = sql_type_is_array(arg->type) ? SQL_ARRAY(SQL_TEXT) : SQL_TEXT;
+        TRY(sql_build_cast(build, arg, SQL_TYPED(text), arg->position, &call->args[i], error));
+    }
+    return STATUS_OK;
 }
 
 enum status sql_build_function(struct sql_build *build, struct slice name, struct sql_expr **args,

@@ -71,6 +71,9 @@ struct sql_call_options {
 enum status sql_build_function(struct sql_build *build, struct slice name, struct sql_expr **args,
                                uint32_t arg_count, struct sql_call_options options, int position,
                                struct sql_expr **out, struct sql_error *error) MUST_CHECK;
+/* If the call makes JSON, casts its arguments of types such as regclass to their names. */
+enum status sql_build_json_names(struct sql_build *build, struct sql_expr *call,
+                                 struct sql_error *error) MUST_CHECK;
 enum status sql_build_and(struct sql_build *build, struct sql_expr **args, uint32_t count,
                           int position, struct sql_expr **out, struct sql_error *error) MUST_CHECK;
 enum status sql_build_or(struct sql_build *build, struct sql_expr **args, uint32_t count,

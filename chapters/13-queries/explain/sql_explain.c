@@ -75,14 +75,10 @@ static const char *const join_names[] = {
 };
 
 /* PostgreSQL has the rows that ask on the left. */
-static bool right_side_asks(const struct sql_plan *plan) {
-    return plan->kind == SQL_PLAN_HASH_JOIN && plan->join.looked_up > 0;
-}
-
 static void print_join_name(const struct sql_plan *plan, struct buf *out) {
-    if (right_side_asks(plan) && plan->join.kind == SQL_JOIN_RIGHT_ANTI)
+    if (sql_plan_is_batched_lookup(plan) && plan->join.kind == SQL_JOIN_RIGHT_ANTI)
         buf_append_string(out, "Nested Loop Anti Join");
-    else if (right_side_asks(plan))
+    else if (sql_plan_is_batched_lookup(plan))
         buf_printf(out, "Nested Loop%s", plan->join.kind == SQL_JOIN_RIGHT ? " Left Join" : "");
     else if (plan->kind == SQL_PLAN_HASH_JOIN)
         buf_printf(out, "Hash%s Join", join_names[plan->join.kind]);
@@ -116,6 +112,8 @@ static const char *const node_names[] = {
     [SQL_PLAN_ALTERNATIVE] = "Alternatives",
     [SQL_PLAN_FALLBACK] = "Fallback",
     [SQL_PLAN_BROADCAST] = "Broadcast",
+    [SQL_PLAN_CHOICE] = "Lookup or Scan",
+    [SQL_PLAN_PREFIX] = "Sorted Prefix",
 };
 
 static void print_node_name(const struct sql_plan *plan, struct buf *out) {
@@ -462,7 +460,7 @@ static void add_plan(struct explain *explain, uint32_t level, const struct sql_p
 
 /* Those of a long UNION are a tree: shown as one list. */
 static void add_inputs(struct explain *explain, uint32_t level, const struct sql_plan *plan) {
-    bool asks = right_side_asks(plan);
+    bool asks = sql_plan_is_batched_lookup(plan);
     const struct sql_plan *inputs[2] = {asks ? plan->right : plan->left,
                                         asks ? plan->left : plan->right};
     if (plan->kind == SQL_PLAN_SHARED && plan->shared.name == NULL)

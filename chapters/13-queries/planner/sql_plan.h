@@ -17,8 +17,8 @@
  *     input has an input that promises one.
  *  5. Every outer value that a plan reads is supplied by an APPLY above it, or by the expression
  *     that asks it. Rows that are cached across outer rows depend on none.
- *  6. Both inputs of a FALLBACK or an ALTERNATIVE have the same columns, and the left one is not
- *     volatile.
+ *  6. Both inputs of a FALLBACK, an ALTERNATIVE or a CHOICE have the same columns, and the left one
+ *     is not volatile.
  *
  * The tree's expressions have had their constants folded. sql_plan_properties.h derives what a plan
  * depends on and promises, and checks these invariants. */
@@ -60,7 +60,9 @@ enum sql_plan_kind {
     SQL_PLAN_EXPAND,      /* the rows of `left`, once for each grouping set */
     SQL_PLAN_ALTERNATIVE, /* the rows of `left`, or the same from a SHARED node below `right` */
     SQL_PLAN_FALLBACK,    /* the rows of `left`; if it exceeds a budget, those of `right` */
-    SQL_PLAN_BROADCAST    /* the rows of `left`, which the GATHER above sends to every range */
+    SQL_PLAN_BROADCAST,   /* the rows of `left`, which the GATHER above sends to every range */
+    SQL_PLAN_CHOICE,      /* `left` looks up some keys of a query; `right` is the whole query */
+    SQL_PLAN_PREFIX       /* the sorted rows of `left`, until the top-n sort above has enough */
 };
 
 static inline bool sql_plan_writes(enum sql_plan_kind kind) {
@@ -225,6 +227,10 @@ struct sql_plan_aggregate {
     struct sql_expr **aggregates; /* SQL_EXPR_AGGREGATE: args and filter are over the input */
     uint32_t aggregate_count;
     struct sql_presorted presorted;
+    /* The order within each group that array_agg and the like consume. A rewrite that replaces the
+     * input must restore it. */
+    const struct sql_sort_key *order;
+    uint32_t order_count;
 };
 
 struct sql_grouping_sets {
@@ -273,6 +279,7 @@ struct sql_plan_sort {
      * NULL: all. */
     struct sql_expr *limit, *offset;
     struct sql_presorted presorted; /* the first keys: an incremental sort */
+    bool has_prefix;                /* a PREFIX drives the joins below */
 };
 
 /* BIGINT runtime constants; NULL, or a NULL value: no limit, offset 0. Negative: 2201W, 2201X. */
@@ -293,6 +300,17 @@ enum sql_join_kind {
     SQL_JOIN_RIGHT_SEMI,
     SQL_JOIN_RIGHT_ANTI
 };
+
+/* The kind of the same join with its sides swapped. */
+static inline enum sql_join_kind sql_join_mirrored(enum sql_join_kind kind) {
+    static const enum sql_join_kind mirrored[] = {
+        [SQL_JOIN_INNER] = SQL_JOIN_INNER,     [SQL_JOIN_FULL] = SQL_JOIN_FULL,
+        [SQL_JOIN_LEFT] = SQL_JOIN_RIGHT,      [SQL_JOIN_RIGHT] = SQL_JOIN_LEFT,
+        [SQL_JOIN_SEMI] = SQL_JOIN_RIGHT_SEMI, [SQL_JOIN_RIGHT_SEMI] = SQL_JOIN_SEMI,
+        [SQL_JOIN_ANTI] = SQL_JOIN_RIGHT_ANTI, [SQL_JOIN_RIGHT_ANTI] = SQL_JOIN_ANTI,
+    };
+    return mirrored[kind];
+}
 
 /* Does each left row's share of the result depend on no other left row? */
 static inline bool sql_join_is_by_left_row(enum sql_join_kind kind) {
@@ -342,6 +360,7 @@ struct sql_plan_join {
     uint32_t looked_up;
     bool in_order; /* of such a hash join: each right row meets one at most, and keeps its place */
     bool reuses_right; /* a rescan need not read the right rows again */
+    bool may_swap;     /* the right side is the larger one: if it does not fit, hash the left */
 };
 
 /* Output: the columns of the input, those of each call, and perhaps a number from 1. A call that is
@@ -456,10 +475,16 @@ struct sql_plan {
         struct sql_plan_shared shared;
         struct sql_plan_lock lock;
         bool all; /* INTERSECT, EXCEPT: a row of `right` stands for one of `left`, not for all */
+        double keys_max; /* CHOICE: for more keys, the whole query is cheaper */
         struct sql_plan_fallback fallback;
         struct sql_plan_broadcast broadcast;
         struct sql_plan_write write;
     };
 };
+
+/* Is it a join whose right rows look up the left ones, a batch at a time? */
+static inline bool sql_plan_is_batched_lookup(const struct sql_plan *plan) {
+    return plan->kind == SQL_PLAN_HASH_JOIN && plan->join.looked_up > 0;
+}
 
 #endif

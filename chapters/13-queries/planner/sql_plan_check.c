@@ -48,7 +48,9 @@ static void check_expr(void *arg, struct sql_expr *expr, const struct sql_plan *
 
 static bool relies_on_order(const struct sql_plan *plan) {
     if (plan->kind == SQL_PLAN_SORT) return plan->sort.presorted.count > 0;
-    if (plan->kind == SQL_PLAN_AGGREGATE) return plan->aggregate.presorted.count > 0;
+    if (plan->kind == SQL_PLAN_AGGREGATE)
+        return plan->aggregate.presorted.count > 0 || plan->aggregate.order_count > 0;
+    if (plan->kind == SQL_PLAN_PREFIX) return true;
     if (plan->kind == SQL_PLAN_LIMIT) return plan->limit.tie_count > 0;
     return plan->kind == SQL_PLAN_DISTINCT &&
            (plan->distinct.sorted || plan->distinct.presorted.count > 0);
@@ -77,7 +79,8 @@ static void check_node(struct check *check, const struct sql_plan *plan) {
             require(check, sql_plan_is_repeatable(sql_plan_dependencies(arena, plan->right)),
                     "a join reuses rows that may change");
     }
-    bool chooses = kind == SQL_PLAN_FALLBACK || kind == SQL_PLAN_ALTERNATIVE;
+    bool chooses =
+        kind == SQL_PLAN_FALLBACK || kind == SQL_PLAN_ALTERNATIVE || kind == SQL_PLAN_CHOICE;
     if (chooses || kind == SQL_PLAN_APPEND || kind == SQL_PLAN_INTERSECT || kind == SQL_PLAN_EXCEPT)
         check_same_columns(check, plan);
     if (chooses)

@@ -125,6 +125,8 @@ void sql_plan_visit_exprs(const struct sql_plan *plan, sql_plan_visitor *visit, 
     case SQL_PLAN_GATHER:
     case SQL_PLAN_BROADCAST:
     case SQL_PLAN_ALTERNATIVE:
+    case SQL_PLAN_CHOICE:
+    case SQL_PLAN_PREFIX:
     case SQL_PLAN_FALLBACK:
         break;
     }

@@ -52,6 +52,24 @@ struct sql_plan *planner_distinct(struct planner *planner, struct sql_plan *inpu
     return plan;
 }
 
+struct sql_plan *planner_sort(struct planner *planner, struct sql_plan *input,
+                              const struct sql_sort_key *keys, uint32_t count) {
+    struct sql_plan *plan = planner_node(planner, SQL_PLAN_SORT, input, NULL);
+    plan->sort = (struct sql_plan_sort){.keys = keys, .key_count = count};
+    same_columns(plan);
+    planner_estimate(plan);
+    return plan;
+}
+
+struct sql_plan *planner_copy_plan(struct planner *planner, const struct sql_plan *plan) {
+    if (!plan) return NULL;
+    struct sql_plan *copy = arena_dup(planner->arena, plan, sizeof(*plan));
+    (void)planner_step(planner, 4);
+    copy->left = planner_copy_plan(planner, plan->left);
+    copy->right = planner_copy_plan(planner, plan->right);
+    return copy;
+}
+
 /* ---- what is wanted ------------------------------------------------------------------------- */
 
 static bool is_always(const struct sql_expr *expr) {
@@ -72,6 +90,10 @@ static void need_above(struct planner *planner) {
         for (uint32_t j = 0; subquery != NULL && j < subquery->outer_count; j++)
             planner_need(planner, subquery->outer[j].value);
     }
+    if (!select->has_sorted_input) return;
+    const struct bound_select *sorted = select->relations[select->sorted_input].subquery;
+    for (uint32_t i = 0; i < sorted->order_count; i++)
+        planner->needed[select->sorted_input][sorted->order[i].column] = true;
 }
 
 enum status planner_init(const struct planner *around, const struct bound_select *select,
@@ -248,6 +270,7 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     }
     plan->columns = columns;
     plan->column_count = count;
+    if (select->has_sorted_input) planner_order_groups(planner, input, plan);
     if (select->sets) planner_expand_sets(planner, plan, aggregates->items);
     planner_estimate(plan);
     return plan;
@@ -309,14 +332,12 @@ static struct sql_plan *ordered_scan(const struct bound_select *select, struct s
 static struct sql_plan *plan_sort(struct planner *planner, struct sql_plan *input,
                                   struct sql_sort_key *keys, bool limited) {
     const struct bound_select *select = planner->select;
-    struct sql_plan *plan = planner_node(planner, SQL_PLAN_SORT, input, NULL);
-    plan->sort = (struct sql_plan_sort){.keys = keys, .key_count = select->order_count};
+    struct sql_plan *plan = planner_sort(planner, input, keys, select->order_count);
     if (limited && select->limit != NULL && !select->ties && !bound_limit_has_effects(select)) {
         plan->sort.limit = select->limit;
         plan->sort.offset = select->offset;
+        planner_add_prefix(planner, plan);
     }
-    same_columns(plan);
-    planner_estimate(plan);
     return plan;
 }
 

@@ -24,6 +24,10 @@ enum status sql_plan_statement(struct arena *arena, const struct bound_statement
 
 /* The cost, as in sql_plan.cost, of seeking to `spans` and reading `rows` with this scan. */
 double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows);
+/* What one more key costs the side of a join that is looked up in batches; 0 without statistics. */
+double sql_plan_key_cost(const struct sql_plan *lookup);
+/* The estimated share of its rows that the filter of a primary key scan keeps. */
+double sql_plan_kept_share(const struct sql_plan *scan);
 /* Does only an estimate tell how many entries lie within the scan's bounds? */
 bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan);
 

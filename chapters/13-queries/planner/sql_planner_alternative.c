@@ -37,6 +37,7 @@ bool planner_may_alternate(const struct planner *around, const struct bound_sele
 static bool repeats_scan(struct arena *arena, const struct sql_plan *plan) {
     if (!plan) return false;
     if (plan->kind == SQL_PLAN_SHARED) return plan->shared.keys.count == 0;
+    if (plan->kind == SQL_PLAN_CHOICE) return false;
     if (plan->kind != SQL_PLAN_SCAN)
         return repeats_scan(arena, plan->left) || repeats_scan(arena, plan->right);
     struct sql_plan bounds = *plan;

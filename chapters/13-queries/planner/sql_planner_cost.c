@@ -101,6 +101,20 @@ double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t
     return (spans > 0 ? FETCH_COST : 0) + SEEK_COST * (double)spans + row_cost * (double)rows;
 }
 
+double sql_plan_key_cost(const struct sql_plan *lookup) {
+    if (!lookup) return 0;
+    if (lookup->kind != SQL_PLAN_SCAN)
+        return sql_plan_key_cost(lookup->left) + sql_plan_key_cost(lookup->right);
+    const struct sql_plan_scan *scan = &lookup->scan;
+    if (!scan->lookup || scan->table->rows == 0) return 0;
+    return SEEK_COST +
+           sql_plan_read_cost(scan, 0, 1) * lookup->rows / at_least_one(scan->lookup->rows);
+}
+
+double sql_plan_kept_share(const struct sql_plan *scan) {
+    return scan->scan.filter ? smaller(1, ROW_COST * scan->rows / scan->cost) : 1;
+}
+
 static void estimate_scan(struct sql_plan *plan) {
     const struct sql_plan_scan *scan = &plan->scan;
     const struct sql_scan_bounds *bounds = &scan->bounds;
@@ -256,6 +270,10 @@ static double page_rows(const struct sql_expr *count) {
     return !count ? 0 : known(count) ? (double)count->constant.integer : PAGE_ROWS;
 }
 
+bool planner_wants_few(const struct bound_select *select, const struct sql_plan *input) {
+    return GAMBLE_LOSS_MAX * (page_rows(select->limit) + page_rows(select->offset)) < input->rows;
+}
+
 /* A lower bound of the groups: the distinct values of the keys that the driver is sorted by. */
 static double page_groups(const struct planner *planner, const struct page *page) {
     double groups = 1;
@@ -282,7 +300,8 @@ static double page_share(const struct planner *planner, const struct page *page)
 static double assured_cost(const struct sql_plan *plan) {
     if (!plan) return 0;
     if (plan->kind == SQL_PLAN_SHARED) return plan->cost;
-    if (plan->kind == SQL_PLAN_APPLY) return assured_cost(plan->left);
+    if (plan->kind == SQL_PLAN_APPLY || plan->kind == SQL_PLAN_CHOICE)
+        return assured_cost(plan->left);
     if (plan->kind != SQL_PLAN_SCAN) return assured_cost(plan->left) + assured_cost(plan->right);
     if (plan->scan.lookup) return FETCH_COST;
     return sql_plan_size_is_unknown(&plan->scan) ? 2 * FETCH_COST : plan->cost;
@@ -308,7 +327,8 @@ static struct sql_plan_fallback page_budget(const struct planner *planner, const
     bool streams = scan && !select->grouped && (whole->sorted || select->order_count == 0);
     double budget = larger(larger(FALLBACK_COST_MIN, 2 * expected),
                            streams ? 0 : FALLBACK_SHARE * whole->plan->cost);
-    out.budget = out.budget > 0 || to_end > whole->plan->cost + budget ? budget : 0;
+    out.budget =
+        out.budget > 0 || page->regroups || to_end > whole->plan->cost + budget ? budget : 0;
     return out;
 }
 

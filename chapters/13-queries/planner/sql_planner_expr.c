@@ -171,25 +171,6 @@ bool planner_may_copy(struct sql_expr *expr) {
            !sql_expr_any(expr, is_correlated_query);
 }
 
-const struct sql_expr *planner_strip(const struct sql_expr *expr) {
-    while (expr->kind == SQL_EXPR_CAST) {
-        const struct sql_expr *arg = expr->args[0];
-        bool relabel = expr->cast.cast != NULL && expr->cast.cast->function == NULL &&
-                       sql_type_storage(expr->type) == sql_type_storage(arg->type);
-        bool wider =
-            sql_type_is_integer(expr->type) && sql_type_is_integer(arg->type) &&
-            sql_type_info(expr->type)->length_bytes > sql_type_info(arg->type)->length_bytes;
-        if (expr->typmod >= 0 || (!relabel && !wider)) break;
-        expr = arg;
-    }
-    return expr;
-}
-
-const char *planner_operator(const struct sql_expr *expr) {
-    if (expr->kind != SQL_EXPR_CALL || !expr->call.is_operator || expr->arg_count != 2) return NULL;
-    return expr->call.function->name;
-}
-
 bool planner_is_hashable(const struct sql_expr *expr) {
     const char *op = planner_operator(expr);
     if (!op || strcmp(op, "=") != 0) return false;

@@ -4,6 +4,8 @@
  * once (PostgreSQL's planagg.c). If each aggregate of a block can have its row so, these few rows
  * take the place of the table. The aggregates run over them as they would over all: each finds its
  * own extreme among them, and the others' rows do no harm. */
+#include <math.h>
+
 #include "sql_planner_internal.h"
 
 static bool is_extreme(const struct sql_expr *call) {
@@ -77,9 +79,14 @@ enum status planner_guard_extremes(struct planner *planner, struct sql_plan *ext
                                    struct planned *whole, struct page_estimate *out) {
     struct bound_from from = planner->select->from;
     double to_end = cost_to_end(extremes, NULL);
-    if (to_end == 0 || planner->select->relations[0].table->rows == 0) return STATUS_OK;
+    if (to_end == 0) return STATUS_OK;
     TRY(planner_joins(planner, &from, whole));
-    out->fallback = planner_bound_gamble(whole->plan, to_end);
+    /* The scans run for each outer row, whereas cached rows are read once. */
+    const struct sql_plan *rows =
+        whole->plan->kind == SQL_PLAN_FILTER ? whole->plan->left : whole->plan;
+    bool is_cached = rows->kind == SQL_PLAN_SHARED;
+    if (!is_cached && planner->select->relations[0].table->rows == 0) return STATUS_OK;
+    out->fallback = planner_bound_gamble(whole->plan, is_cached ? INFINITY : to_end);
     out->cost = whole->plan->cost;
     if (out->fallback.budget > 0) (void)cost_to_end(extremes, planner_row_count(planner, 1));
     return STATUS_OK;

@@ -63,6 +63,7 @@ struct page {
     uint32_t doubts;                   /* filters that may let far fewer rows pass than estimated */
     uint32_t key_count;                /* the driver is sorted by so many of the block's keys */
     double driver_rows;                /* before its filter */
+    bool regroups;                     /* a lookup may compute the same group again and again */
     bool may_fall_back;                /* it can be abandoned for the whole join */
 };
 
@@ -166,6 +167,10 @@ struct sql_plan *planner_node(struct planner *planner, enum sql_plan_kind kind,
 /* The condition as a FILTER, or as (part of) the filter of a scan. NULL: the input as it is. */
 struct sql_plan *planner_filter(struct planner *planner, struct sql_plan *input,
                                 struct sql_expr *condition);
+struct sql_plan *planner_sort(struct planner *planner, struct sql_plan *input,
+                              const struct sql_sort_key *keys, uint32_t count);
+/* Pushdown changes a plan in place, so two plans that stand for each other must not share nodes. */
+struct sql_plan *planner_copy_plan(struct planner *planner, const struct sql_plan *plan);
 /* The rows of `input`, each once. */
 struct sql_plan *planner_distinct(struct planner *planner, struct sql_plan *input);
 /* The block's first `count` outputs, computed by `exprs`; the input itself if that is what it
@@ -258,10 +263,10 @@ bool planner_may_repeat(struct sql_expr *expr);
 /* May it also stand in several places of a plan? Not if it asks a query with values: that might
  * become a join in one of them, and a query is planned only once. */
 bool planner_may_copy(struct sql_expr *expr);
-/* Below casts that change nothing in the order of values: relabels, wider integers. */
-const struct sql_expr *planner_strip(const struct sql_expr *expr);
-/* "=", "<"... if it is a call of that operator, else NULL. */
-const char *planner_operator(const struct sql_expr *expr);
+/* The names under which the exercises know these functions of sql_expr.h. */
+#define planner_strip sql_expr_strip_widening
+#define planner_operator sql_expr_operator
+#define planner_implies sql_expr_implies
 /* Is it an equality whose sides have the same hash whenever it is true? */
 bool planner_is_hashable(const struct sql_expr *expr);
 
@@ -273,9 +278,6 @@ void planner_add_folded(struct planner *planner, struct sql_expr *expr);
 /* Adds what follows from equalities: t.a = u.x AND t.a = 5 gives u.x = 5. Likewise the filters
  * for single tables that follow from an OR. */
 void planner_derive(struct planner *planner);
-
-/* Is `wanted` true of every row of which `known` is (sql_planner_implies.c)? False if in doubt. */
-bool planner_implies(const struct sql_expr *known, const struct sql_expr *wanted);
 
 /* ---- equivalence classes (sql_planner_equivalence.c) ----------------------------------------- */
 
@@ -439,8 +441,16 @@ enum status planner_merge(struct arena *arena, struct bound_select *select,
                           struct sql_error *error) MUST_CHECK;
 /* Moves the conditions of HAVING that speak only of grouping keys into WHERE. */
 void planner_sink_having(const struct planner *around, struct bound_select *select);
-/* Gives a block that has a LIMIT but no order the order of a query in its FROM. */
+/* Gives the order of a query in FROM to the block's aggregates, or to a LIMIT without an order. */
 void planner_inherit_order(struct arena *arena, struct bound_select *select);
+/* Does the result of this call depend on the order of its input rows? Does any in the block? */
+bool planner_consumes_order(const struct sql_expr *call);
+bool planner_block_consumes_order(const struct bound_select *select);
+/* Gives an AGGREGATE over `input` the inherited order, and a sort if the input has lost it. */
+void planner_order_groups(struct planner *planner, const struct planned *input,
+                          struct sql_plan *aggregate);
+/* Lets a top-n sort end its input early, if the rows that drive its joins have its order. */
+void planner_add_prefix(struct planner *planner, struct sql_plan *sort);
 /* Does the plan promise the block's order? `outputs` are the block's, over the plan. */
 bool planner_has_order(struct planner *planner, const struct sql_plan *plan,
                        struct sql_expr *const *outputs);
@@ -532,6 +542,8 @@ struct page_estimate planner_weigh_page(const struct planner *planner, const str
 /* For a plan that costs `to_end` if it never stops early, the budget after which `safe` should run
  * instead. No budget if it cannot lose much. */
 struct sql_plan_fallback planner_bound_gamble(const struct sql_plan *safe, double to_end);
+/* Is the block's LIMIT reached within a small part of the rows of `input`? */
+bool planner_wants_few(const struct bound_select *select, const struct sql_plan *input);
 /* Would looking for a better plan cost more than running this one? */
 bool planner_is_cheap(const struct sql_plan *plan);
 

@@ -163,14 +163,7 @@ static void take_keys(struct planner *planner, const struct planned *left,
     }
 }
 
-enum sql_join_kind planner_mirrored(enum sql_join_kind kind) {
-    static const enum sql_join_kind mirrored[] = {
-        [SQL_JOIN_INNER] = SQL_JOIN_INNER,     [SQL_JOIN_LEFT] = SQL_JOIN_RIGHT,
-        [SQL_JOIN_FULL] = SQL_JOIN_FULL,       [SQL_JOIN_SEMI] = SQL_JOIN_RIGHT_SEMI,
-        [SQL_JOIN_ANTI] = SQL_JOIN_RIGHT_ANTI,
-    };
-    return mirrored[kind];
-}
+enum sql_join_kind planner_mirrored(enum sql_join_kind kind) { return sql_join_mirrored(kind); }
 
 struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,
                             enum sql_join_kind kind, bool hashed) {
@@ -210,7 +203,7 @@ static bool follows_outer_row(const struct planner *planner, const struct planne
 }
 
 /* A join that runs for each outer row should keep the side that does not change, even if that is
- * the larger one. It must be able to spill that side, which needs keys with few rows each. */
+ * the larger one. The executor swaps the sides if it does not fit. */
 static bool should_keep(const struct planner *planner, struct planned kept, struct planned other) {
     enum { ROWS_A_KEY_MAX = 1000 };
     if (!planner_may(planner, SQL_SWITCH_HASHJOIN) || !follows_outer_row(planner, &other) ||
@@ -246,6 +239,7 @@ struct planned planner_join_cheapest(struct planner *planner, struct planned a, 
                               : planner_pair(planner, a, b, kind, hashed);
     if (out.outer_count > 0 || planner->select->correlated)
         out.plan->join.reuses_right = has_same_right_side(planner, out.plan);
+    out.plan->join.may_swap = out.plan->left->rows < out.plan->right->rows;
     for (int i = 0; i < 2; i++)
         if (lookups[i].plan && planner_worth_lookups(lookups[i].plan, out.plan)) out = lookups[i];
     return out;

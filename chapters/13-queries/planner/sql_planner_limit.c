@@ -188,6 +188,10 @@ enum status planner_window_input(struct planner *planner, struct planned *out) {
     const struct bound_select *select = planner->select;
     if (!limits_its_input(select) || !planner_may(planner, SQL_SWITCH_LIMIT_PUSHDOWN))
         return STATUS_OK;
+    for (uint32_t i = 0; i < select->relation_count; i++) {
+        const struct bound_select *own = planner_own_query(&select->relations[i]);
+        if (own && own->order_count > 0 && planner_block_consumes_order(select)) return STATUS_OK;
+    }
     struct bound_select *query = arena_dup(planner->arena, select, sizeof(*query));
     struct layout_column *layout = output_needed(planner, query);
     query->order = ARENA_ARRAY(planner->arena, struct sql_sort_key, KEYS_MAX);

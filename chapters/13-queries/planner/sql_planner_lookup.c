@@ -11,6 +11,8 @@
  * The inner side may itself be a join, as in t LEFT JOIN (u JOIN v ON ...) ON u.x = t.a. It is then
  * planned again as a chain of lookups: t looks up u, and those rows of u look up v. Or it may be a
  * UNION or a GROUP BY, whose tables are then looked up by the join's keys. */
+#include <math.h>
+
 #include "sql_planner_internal.h"
 
 /* A node among the conditions that stands for a value of the asking rows. */
@@ -151,6 +153,21 @@ static struct planned input_of(struct planner *planner, struct planned inner,
     return out;
 }
 
+static bool has_ordered_scan(const struct sql_plan *plan) {
+    if (!plan) return false;
+    return plan->kind == SQL_PLAN_SCAN
+               ? plan->scan.ordered
+               : has_ordered_scan(plan->left) || has_ordered_scan(plan->right);
+}
+
+/* Not if it consumes an order that no sort can restore, such as that of a UNION ALL's parts. */
+static bool may_replace_input(const struct sql_plan *plan) {
+    const struct sql_plan_aggregate *node = &plan->aggregate;
+    for (uint32_t i = 0; i < node->aggregate_count && node->order_count == 0; i++)
+        if (planner_consumes_order(node->aggregates[i]) && has_ordered_scan(plan)) return false;
+    return node->presorted.count == 0;
+}
+
 /* `inner` is a query in FROM. These operators yield all rows of a key if their input does. */
 static struct probe probe_query(struct planner *planner, const struct planned *outer,
                                 struct planned inner, enum probe_order order) {
@@ -160,7 +177,7 @@ static struct probe probe_query(struct planner *planner, const struct planned *o
     uint32_t count = plan->column_count;
     if (plan->kind == SQL_PLAN_PROJECT) {
         outputs = plan->project.exprs;
-    } else if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0) {
+    } else if (plan->kind == SQL_PLAN_AGGREGATE && may_replace_input(plan)) {
         outputs = plan->aggregate.groups;
         count = plan->aggregate.group_count;
     } else if (plan->kind != SQL_PLAN_APPEND && plan->kind != SQL_PLAN_FILTER &&
@@ -176,10 +193,27 @@ static struct probe probe_query(struct planner *planner, const struct planned *o
     if (!other.found.plan || other.batched != probe.batched) return (struct probe){0};
     inner.plan = arena_dup(planner->arena, plan, sizeof(*plan));
     inner.plan->left = probe.found.plan;
+    if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.order_count > 0)
+        inner.plan->left = planner_sort(planner, probe.found.plan, plan->aggregate.order,
+                                        plan->aggregate.order_count);
     if (plan->right) inner.plan->right = other.found.plan;
     planner_estimate(inner.plan);
     return (struct probe){inner, probe.taken < other.taken ? probe.taken : other.taken,
                           probe.batched};
+}
+
+/* Far more rows may ask than estimated, so the executor can still choose the whole query. */
+static struct probe add_choice(struct planner *planner, struct probe probe,
+                               const struct sql_plan *outer, const struct sql_plan *whole) {
+    struct sql_plan *lookup = probe.found.plan;
+    if (!lookup || !probe.batched) return probe;
+    struct sql_plan *choice = probe.found.plan = arena_dup(planner->arena, lookup, sizeof(*lookup));
+    double key_cost = sql_plan_key_cost(lookup);
+    choice->kind = SQL_PLAN_CHOICE;
+    choice->left = lookup;
+    choice->right = planner_copy_plan(planner, whole);
+    choice->keys_max = key_cost > 0 ? fmax(outer->rows, whole->cost / key_cost) : INFINITY;
+    return probe;
 }
 
 static bool is_query(struct planner *planner, const struct planned *inner) {
@@ -219,7 +253,9 @@ static struct probe probe_input(struct planner *planner, const struct planned *o
     bool is_join = recipe && recipe->plan == inner->plan;
     if (!is_join && !is_query(planner, inner)) return probe_table(planner, outer, *inner, order);
     if (order != PROBE_UNORDERED) order = PROBE_ROW_BY_ROW;
-    if (!is_join) return probe_query(planner, outer, *inner, order);
+    if (!is_join)
+        return add_choice(planner, probe_query(planner, outer, *inner, order), outer->plan,
+                          inner->plan);
     uint32_t candidates = recipe->kind == SQL_JOIN_LEFT ? 1 : recipe->count;
     for (uint32_t first = 0; first < candidates; first++) {
         struct probe probe = probe_input(planner, outer, &recipe->inputs[first], order);

@@ -109,7 +109,9 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
         !planner_may(planner, SQL_SWITCH_FIRST_ROWS))
         return NULL;
     /* Planning the table again would lose the order of a query in FROM. */
-    if (key_count(select) == 0 && sql_plan_order(planner->arena, plan).promised) return NULL;
+    bool needs_order = key_count(select) == 0 ||
+                       (!select->has_sorted_input && planner_block_consumes_order(select));
+    if (needs_order && sql_plan_order(planner->arena, plan).promised) return NULL;
     struct page page = {.joined = planner_without_arms(planner, *input)};
     const struct sql_plan *old = planner_scan_below(page.joined.plan);
     if (!old) return NULL;
@@ -134,23 +136,18 @@ static bool is_no_pattern(void *arg, struct sql_expr *node) {
     return !op || op[0] != '~';
 }
 
-/* Pushdown changes a plan in place, so the inputs of a FALLBACK must not share nodes. */
-static struct sql_plan *copy_plan(struct planner *planner, const struct sql_plan *plan) {
-    if (!plan) return NULL;
-    struct sql_plan *copy = arena_dup(planner->arena, plan, sizeof(*plan));
-    (void)planner_step(planner, 4);
-    copy->left = copy_plan(planner, plan->left);
-    copy->right = copy_plan(planner, plan->right);
-    return copy;
-}
-
 /* A LATERAL query runs for one row after the other anyway. */
 static struct page *join_lateral(struct planner *planner, struct page page, struct planned inner,
                                  enum sql_join_kind kind) {
     if (!page.may_fall_back || kind == SQL_JOIN_FULL) return NULL;
-    inner.plan = copy_plan(planner, inner.plan);
+    inner.plan = planner_copy_plan(planner, inner.plan);
     page.joined = planner_pair(planner, page.joined, inner, kind, false);
     return page.joined.outer_count == 0 ? arena_dup(planner->arena, &page, sizeof(page)) : NULL;
+}
+
+static bool has_aggregate(const struct sql_plan *plan) {
+    return plan && (plan->kind == SQL_PLAN_AGGREGATE || has_aggregate(plan->left) ||
+                    has_aggregate(plan->right));
 }
 
 struct page *planner_page_join(struct planner *planner, const struct page *page,
@@ -168,6 +165,7 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
     next.joined = planner_look_up(planner, page->joined, inner, kind, true);
     struct sql_plan *join = next.joined.plan;
     if (!join) return NULL;
+    next.regroups |= has_aggregate(inner.plan);
     if (kind != SQL_JOIN_LEFT)
         next.doubts += !old || old->scan.filter || old->scan.bounded ||
                        (join->join.condition && join->join.condition->kind == SQL_EXPR_AND);

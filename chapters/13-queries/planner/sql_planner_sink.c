@@ -139,6 +139,8 @@ static struct sql_expr *sink_having(struct planner *planner, struct bound_select
             if ((kept[count] = sink_having(planner, select, condition->args[i]))) count++;
         return planner_and(planner, kept, count);
     }
+    /* With grouping sets, PostgreSQL lets the earlier conditions guard one that may fail. */
+    if (select->sets && !only_compares(condition)) return condition;
     if (!planner_relations(condition) || !planner_may_copy(condition) ||
         !is_of_keys(select, pace, condition, key, true))
         return condition;

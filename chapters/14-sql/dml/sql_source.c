@@ -634,14 +634,25 @@ static enum status results_open(void *context, const struct sql_plan_scan *scan,
     return STATUS_TOO_LARGE;
 }
 
+static void results_resume(void *context, struct slice program) {
+    struct source_cursor *cursor = context;
+    cursor->program = program;
+    if (cursor->range)
+        txn_scan_set_program(cursor->range, program);
+    else
+        sql_shard_scan_set_program(&cursor->shards, program);
+}
+
 struct sql_row_source sql_source_rows(struct sql_source *source) {
-    bool broadcasts = feature_enabled(source->context->server->options.features, FEATURE_LEVEL_5);
+    const struct feature_gate *features = source->context->server->options.features;
     return (struct sql_row_source){.context = source,
                                    .scan_open = scan_open,
                                    .scan_next = scan_next,
                                    .scan_close = scan_close,
                                    .results_open = results_open,
-                                   .broadcasts = broadcasts,
+                                   .results_resume = results_resume,
+                                   .broadcasts = feature_enabled(features, FEATURE_LEVEL_5),
+                                   .defers = feature_enabled(features, FEATURE_LEVEL_6),
                                    .receive = receive_rows,
                                    .lock = lock_rows,
                                    .restart = restart};

@@ -35,6 +35,10 @@ static const struct sql_node_ops *ops_of(enum sql_plan_kind kind) {
         return &sql_exec_broadcast;
     case SQL_PLAN_FALLBACK:
         return &sql_exec_fallback;
+    case SQL_PLAN_CHOICE:
+        return &sql_exec_choice;
+    case SQL_PLAN_PREFIX:
+        return &sql_exec_prefix;
     case SQL_PLAN_SORT:
         return &sql_exec_sort;
     case SQL_PLAN_LIMIT:
@@ -242,6 +246,7 @@ enum status sql_exec_pull(struct sql_node *node, struct sql_node *input, struct 
     arena_reset(&node->scratch);
     TRY(sql_stack_check(error));
     TRY(sql_exec_next_of(input, out, error));
+    if (*out) input->pulled_rows += sql_batch_rows(*out);
     if (*out && node->input_max > 0) *out = usable_part(node, *out);
     /* Counting rows underestimates wide ones, and inputs that work hard for few. */
     if (co_should_yield()) pace_give_way(arena_pace(&node->exec->arena), PACE_STEPS);

@@ -8,17 +8,25 @@
  * The budget follows what the right input really costs. The left one loses when few rows match, and
  * just then the right one is far cheaper than estimated. So the entries within the bounds of its
  * scans are counted, without fetching their rows, and only as far as the left input needs credit.
- * A lost gamble then costs at most three times as much as the right input alone. */
+ * A lost gamble then costs at most three times as much as the right input alone.
+ *
+ * A right input that caches its rows is expensive only once, so all runs share one credit. */
+#include <math.h>
+
 #include "sql_exec_internal.h"
 #include "sql_planner.h"
 
 static const double CREDIT = 2; /* for each unit that the right input is known to cost */
+static const double CACHED_ROW_CREDIT = 0.005;
 
 enum fallback_phase { FALLBACK_UNTRIED, FALLBACK_LEFT, FALLBACK_ABANDONED };
 
 /* Counts the entries of the right input's scans, one scan after the other. */
 struct counter {
-    const struct sql_plan_scan **scans;
+    struct counted_scan {
+        const struct sql_plan_scan *scan;
+        double lookup_cost; /* of the joins above, for each of its entries */
+    } * scans;
     uint32_t scan_count, next;
     struct sql_plan_scan entries; /* the scan that is open, without its rows */
     void *cursor;                 /* NULL: none is */
@@ -27,7 +35,8 @@ struct counter {
 struct fallback_state {
     enum fallback_phase phase;
     double spent, credit;
-    double rows_wanted; /* at least 1 */
+    uint64_t credited_rows; /* that the right input has read from its cache */
+    double rows_wanted;     /* at least 1 */
     struct counter counter;
     enum sql_type *types;
     struct sql_row_store store; /* the left rows */
@@ -37,23 +46,35 @@ struct fallback_state {
 /* ---- the budget ------------------------------------------------------------------------------ */
 
 /* Subqueries are not charged: the right input shares their state, so they must not be
- * interrupted. */
+ * interrupted. Nor are LATERAL queries, which the right input runs for the same rows and more. */
 static void charge_scans(struct sql_node *node, struct sql_node *fallback) {
     if (!node || node->plan->kind == SQL_PLAN_FALLBACK) return;
     if (node->plan->kind == SQL_PLAN_SCAN) sql_exec_scan_charge(node, fallback);
     charge_scans(node->left, fallback);
-    charge_scans(node->right, fallback);
+    if (node->plan->kind != SQL_PLAN_APPLY || node->plan->join.looked_up > 0)
+        charge_scans(node->right, fallback);
 }
 
-/* The right side of an APPLY has no values for its bounds yet. */
-static void find_scans(struct arena *arena, const struct sql_plan *plan, struct counter *counter) {
+/* `lookup_cost`: what each row of the plan costs in the joins above. It counts only for scans that
+ * lose no rows on their way there. The right side of an APPLY has no values for its bounds yet. */
+static void find_scans(struct arena *arena, const struct sql_plan *plan, double lookup_cost,
+                       struct counter *counter) {
     if (!plan) return;
     if (plan->kind == SQL_PLAN_SCAN && sql_plan_size_is_unknown(&plan->scan)) {
         ARENA_GROW(arena, counter->scans, counter->scan_count);
-        counter->scans[counter->scan_count++] = &plan->scan;
+        counter->scans[counter->scan_count++] =
+            (struct counted_scan){&plan->scan, plan->scan.filter ? 0 : lookup_cost};
+    } else if (plan->kind == SQL_PLAN_APPLY) {
+        double later = plan->join.kind == SQL_JOIN_LEFT ? lookup_cost : 0;
+        find_scans(arena, plan->left, later + fmin(plan->right->cost, 1 /* request */), counter);
+    } else if (sql_plan_is_batched_lookup(plan)) {
+        double later = plan->join.kind == SQL_JOIN_RIGHT ? lookup_cost : 0;
+        find_scans(arena, plan->right, later + sql_plan_key_cost(plan->left), counter);
+    } else {
+        bool keeps_rows = plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_GATHER;
+        find_scans(arena, plan->left, keeps_rows ? lookup_cost : 0, counter);
+        find_scans(arena, plan->right, 0, counter);
     }
-    find_scans(arena, plan->left, counter);
-    if (plan->kind != SQL_PLAN_APPLY) find_scans(arena, plan->right, counter);
 }
 
 static void stop_counting(struct sql_node *node) {
@@ -64,7 +85,9 @@ static void stop_counting(struct sql_node *node) {
 
 /* Counting is paid for out of the credit that it earns. */
 static double credit_of(const struct counter *counter, size_t entries) {
-    return CREDIT * sql_plan_read_cost(counter->scans[counter->next - 1], 0, entries) -
+    const struct counted_scan *counted = &counter->scans[counter->next - 1];
+    return CREDIT * (sql_plan_read_cost(counted->scan, 0, entries) +
+                     counted->lookup_cost * (double)entries) -
            sql_plan_read_cost(&counter->entries, 0, entries);
 }
 
@@ -77,7 +100,7 @@ static enum status start_counting(struct sql_node *node, double wanted, struct s
     struct sql_span *spans;
     size_t count;
     context.arena = &node->memory;
-    *scan = *counter->scans[counter->next++];
+    *scan = *counter->scans[counter->next++].scan;
     scan->index_only = scan->index != &scan->table->indexes[0];
     scan->loose = true;
     scan->for_write = scan->reverse = false;
@@ -122,7 +145,8 @@ static enum status fallback_init(struct sql_node *node, struct sql_error *error)
     struct fallback_state *state = ARENA_NEW(&node->exec->arena, struct fallback_state);
     state->types = sql_exec_types(node->exec, node->plan);
     charge_scans(node->left, node);
-    find_scans(&node->exec->arena, node->plan->right, &state->counter);
+    find_scans(&node->exec->arena, node->plan->right, 0, &state->counter);
+    state->credit = CREDIT * node->plan->fallback.assured;
     node->state = state;
     return STATUS_OK;
 }
@@ -153,14 +177,27 @@ static enum status count_wanted(struct sql_node *node, struct sql_error *error) 
     return STATUS_OK;
 }
 
+static void renew_credit(struct sql_node *node) {
+    struct fallback_state *state = node->state;
+    const struct sql_node *cache = sql_exec_cache_reader(node->right);
+    if (cache) {
+        state->credit +=
+            CACHED_ROW_CREDIT * (double)(cache->pulled_rows - state->credited_rows) - state->spent;
+        state->credited_rows = cache->pulled_rows;
+    } else {
+        state->credit = CREDIT * node->plan->fallback.assured;
+        state->counter.next = 0;
+    }
+    state->spent = 0;
+}
+
 static enum status try_left(struct sql_node *node, struct sql_error *error) {
     struct fallback_state *state = node->state;
     sql_row_store_init(&state->store, &node->memory, state->types, node->plan->column_count);
     state->phase = FALLBACK_LEFT;
-    state->next_chunk = state->counter.next = 0;
-    state->spent = 0;
+    state->next_chunk = 0;
+    renew_credit(node);
     TRY(count_wanted(node, error));
-    state->credit = CREDIT * node->plan->fallback.assured;
     enum status status = STATUS_OK;
     for (struct sql_batch *input = NULL; state->phase == FALLBACK_LEFT; keep_rows(node, input)) {
         status = sql_exec_pull(node, node->left, &input, error);
@@ -169,6 +206,7 @@ static enum status try_left(struct sql_node *node, struct sql_error *error) {
     stop_counting(node);
     if (state->phase == FALLBACK_LEFT) return status;
     sql_error_clear(error);
+    state->credit = state->spent = 0;
     sql_exec_rescan_node(node->left); /* closes its cursors and frees its rows */
     arena_reset(&node->memory);
     return STATUS_OK;

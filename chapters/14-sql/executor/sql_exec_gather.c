@@ -6,11 +6,14 @@
 #include <math.h>
 
 #include "sql_exec_internal.h"
+#include "sql_planner.h"
 #include "sql_program.h"
 
 struct gather_state {
     enum sql_type *types;
     struct sql_span *spans;
+    size_t span_count;
+    struct sql_deferral deferral;
     struct buf program;
     void *cursor; /* of results; NULL: not open */
     void *lent;   /* the same cursor, while the scan has it for its trial */
@@ -32,20 +35,36 @@ static struct sql_node *scan_below(struct sql_node *node) {
     return node;
 }
 
-/* A program costs a request and two thread switches for each span. Reading a few rows costs less:
- * the leader does it on its loop, for many spans at once. A long list of spans of unknown size is
- * assumed to name small ones. With shards, a program takes a request for each span in each
- * shard. */
-static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_span *spans,
-                            size_t count) {
-    enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64, MANY_SPANS = 16 };
+/* The average size of a span; INFINITY if unknown. A long list of spans of unknown size is assumed
+ * to name small ones. With shards, a program takes a request for each span in each shard. */
+static double rows_per_request(const struct sql_plan_scan *scan, const struct sql_span *spans,
+                               size_t count) {
+    enum { SAMPLED_SPANS = 64, MANY_SPANS = 16 };
     unsigned shards = sql_table_shards(scan->table);
-    double parts = count > 1 && shards > 0 ? shards : 1, excess_rows = 0;
+    double total = 0, requests = 0;
     for (size_t i = 0; i < count; i += 1 + count / SAMPLED_SPANS) {
-        double rows = sql_span_rows(scan, &spans[i]) / parts;
-        if (count < MANY_SPANS || isfinite(rows)) excess_rows += rows - SMALL_SPAN_ROWS;
+        double rows = sql_span_rows(scan, &spans[i]);
+        if (count >= MANY_SPANS && !isfinite(rows)) continue;
+        total += rows;
+        requests += count > 1 && shards > 0 ? shards : 1;
     }
-    return excess_rows <= 0;
+    return requests > 0 ? total / requests : 0;
+}
+
+/* Each span receives the broadcast again, so that must be smaller than the rows that it saves. */
+static struct sql_broadcast_room broadcast_room(struct sql_node *node) {
+    enum { FREE_ROWS = 32, ROW_BYTES = 32 };
+    const struct gather_state *state = node->state;
+    const struct sql_plan *plan = scan_below(node)->plan;
+    double rows = INFINITY;
+    if (state->span_count > 1) {
+        rows = rows_per_request(&plan->scan, state->spans, state->span_count) *
+               sql_plan_kept_share(plan);
+        if (!isfinite(rows)) rows = plan->rows / (double)state->span_count;
+    }
+    return (struct sql_broadcast_room){
+        (size_t)fmin(SQL_BROADCAST_ROWS_MAX, FREE_ROWS + rows),
+        (size_t)fmin(SQL_BROADCAST_BYTES_MAX, ROW_BYTES * (FREE_ROWS + rows))};
 }
 
 /* Adds the right rows of each join to the program. It stays incomplete if there are too many, or if
@@ -53,8 +72,7 @@ static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_s
 static enum status add_broadcasts(struct sql_node *node, bool *is_complete,
                                   struct sql_error *error) {
     struct gather_state *state = node->state;
-    struct sql_broadcast_room room = {SQL_BROADCAST_ROWS_MAX, SQL_BROADCAST_BYTES_MAX};
-    *is_complete = false;
+    struct sql_broadcast_room room = broadcast_room(node);
     for (struct sql_node *join = node->left; join; join = join->left) {
         if (!join->right) continue;
         const struct sql_plan_broadcast *rows = NULL;
@@ -66,31 +84,41 @@ static enum status add_broadcasts(struct sql_node *node, bool *is_complete,
         sql_program_add_broadcast(rows, &state->program);
     }
     *is_complete = true;
-    return STATUS_OK;
+    return sql_program_check(buf_slice(&state->program), error);
 }
 
-/* Asks the ranges, if they can answer. What goes wrong while the program is made goes wrong here,
- * too, if it comes to that. */
+/* An error in a value is ignored: the gateway raises it again if a row needs that value. */
+static enum status make_program(struct sql_node *node, bool *is_complete, struct sql_error *error) {
+    struct gather_state *state = node->state;
+    struct sql_error ignored = {0};
+    *is_complete = false;
+    if (!node->exec->source->defers) state->deferral.cost_max = INFINITY;
+    buf_clear(&state->program);
+    enum status status = sql_program_pack_lazily(node->plan->left, &node->context, &state->deferral,
+                                                 &state->program, &ignored);
+    return status == STATUS_OK ? add_broadcasts(node, is_complete, error) : STATUS_OK;
+}
+
+/* Asks the ranges, if they can answer. A program costs a request and two thread switches for each
+ * span. Reading a few rows costs less: the leader does it on its loop, for many spans at once. */
 static enum status open_results(struct sql_node *node, struct sql_error *error) {
     struct gather_state *state = node->state;
     const struct sql_row_source *source = node->exec->source;
     const struct sql_plan_scan *scan = &scan_below(node)->plan->scan;
     struct sql_eval_context context = node->context; /* the spans outlive a batch */
-    struct sql_error ignored = {0};
-    size_t span_count;
+    enum { SMALL_SPAN_ROWS = 128 };
     context.arena = &node->memory;
     state->open = state->here = true;
-    buf_clear(&state->program);
     if (source->results_open == NULL) return STATUS_OK;
-    TRY(sql_spans_compute(&node->memory, scan, &context, &state->spans, &span_count, error));
-    if (spans_are_small(scan, state->spans, span_count) ||
-        sql_program_pack(node->plan->left, &context, &state->program, &ignored) != STATUS_OK)
+    TRY(sql_spans_compute(&node->memory, scan, &context, &state->spans, &state->span_count, error));
+    if (rows_per_request(scan, state->spans, state->span_count) <= SMALL_SPAN_ROWS)
         return STATUS_OK;
     bool is_complete;
-    TRY(add_broadcasts(node, &is_complete, error));
+    TRY(make_program(node, &is_complete, error));
     if (!is_complete) return STATUS_OK;
-    enum status status = source->results_open(source->context, scan, state->spans, span_count,
-                                              buf_slice(&state->program), &state->cursor, error);
+    enum status status =
+        source->results_open(source->context, scan, state->spans, state->span_count,
+                             buf_slice(&state->program), &state->cursor, error);
     state->here = status == STATUS_TOO_LARGE;
     return state->here ? STATUS_OK : status;
 }
@@ -103,21 +131,45 @@ static void gather_end(struct sql_node *node) {
     buf_deinit(&state->program);
 }
 
+/* A range has refused a page. The cursor goes on with the first of these that is possible: the
+ * program with its cheapest deferred value, the program below the joins, or plain rows. */
+static enum status handle_refusal(struct sql_node *node, struct sql_error *error) {
+    struct gather_state *state = node->state;
+    struct sql_node *scan = scan_below(node);
+    bool is_complete = false;
+    sql_error_clear(error);
+    if (isfinite(state->deferral.cheapest)) {
+        state->deferral.cost_max = state->deferral.cheapest;
+        TRY(make_program(node, &is_complete, error));
+    }
+    while (!is_complete) {
+        void *cursor = state->cursor;
+        state->cursor = NULL;
+        state->here = true;
+        node = sql_exec_find_driver(node->left, SQL_PLAN_GATHER);
+        if (!node) {
+            sql_exec_scan_from(scan, scan->exec->source, cursor);
+            return STATUS_OK;
+        }
+        state = node->state;
+        state->cursor = cursor;
+        state->open = true;
+        TRY(make_program(node, &is_complete, error));
+    }
+    node->exec->source->results_resume(state->cursor, buf_slice(&state->program));
+    return STATUS_OK;
+}
+
 static enum status next_result(struct sql_node *node, struct sql_batch **out,
                                struct sql_error *error) {
     struct gather_state *state = node->state;
     struct sql_row_page page = {NULL, NULL, 0};
     arena_reset(&node->scratch);
-    enum status status = node->exec->source->scan_next(state->cursor, 1, &page, error);
-    if (status == STATUS_TOO_LARGE) {
-        sql_exec_scan_from(scan_below(node), node->exec->source, state->cursor);
-        state->cursor = NULL;
-        for (; node; node = node->left) { /* a GATHER below the joins must not begin again */
-            if (node->plan->kind != SQL_PLAN_GATHER) continue;
-            state = node->state;
-            state->open = state->here = true;
-        }
-        return STATUS_OK;
+    enum status status;
+    while ((status = node->exec->source->scan_next(state->cursor, 1, &page, error)) ==
+           STATUS_TOO_LARGE) {
+        TRY(handle_refusal(node, error));
+        if (state->here) return STATUS_OK;
     }
     if (status != STATUS_OK || page.count == 0) return status;
     sql_exec_make_room(node, state->types, SQL_BATCH_ROWS);
@@ -169,6 +221,7 @@ static void gather_rescan(struct sql_node *node) {
     gather_end(node);
     arena_reset(&node->memory);
     state->open = state->here = false;
+    state->span_count = 0;
 }
 
 const struct sql_node_ops sql_exec_gather = {gather_init, gather_next, gather_rescan, gather_end};

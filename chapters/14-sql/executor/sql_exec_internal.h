@@ -42,6 +42,7 @@ struct sql_node {
     bool started;                    /* the measure has counted this loop */
     struct sql_row_stepper *stepper; /* NULL unless the execution is row by row */
     double *row_budget;              /* sql_exec_pause fails once it is spent; NULL: none */
+    uint64_t pulled_rows;            /* that sql_exec_pull has taken from it, in all runs */
 };
 
 struct sql_exec {
@@ -83,7 +84,19 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
 void sql_exec_rescan_node(struct sql_node *node);
 
 extern const struct sql_node_ops sql_exec_gather, sql_exec_expand, sql_exec_alternative,
-    sql_exec_fallback, sql_exec_broadcast;
+    sql_exec_fallback, sql_exec_broadcast, sql_exec_choice, sql_exec_prefix;
+
+/* sql_exec_adaptive.c: the first operator of this kind among those that drive `node`; or NULL. */
+struct sql_node *sql_exec_find_driver(struct sql_node *node, enum sql_plan_kind kind);
+/* Until its next rescan, a CHOICE runs the whole query. */
+void sql_exec_choose_whole(struct sql_node *choice);
+/* Tells a PREFIX how many rows the sort still lacks. At 0 it ends. */
+void sql_exec_prefix_want(struct sql_node *prefix, uint64_t rows);
+/* A new operator that yields the rows of this join, but hashes its left input. */
+enum status sql_exec_swap_join(const struct sql_node *join, struct sql_node **out,
+                               struct sql_error *error) MUST_CHECK;
+/* sql_exec_shared.c: the reader of cached rows, if `node` now reads nothing else; or NULL. */
+const struct sql_node *sql_exec_cache_reader(const struct sql_node *node);
 
 /* sql_exec_broadcast.c: reads the input of a BROADCAST that has not begun, and subtracts its rows
  * from the `room` of a program. *out is NULL if they do not fit. The node still yields all rows. */

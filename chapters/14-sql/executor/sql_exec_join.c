@@ -56,6 +56,9 @@ struct join_state {
     bool spilled;                   /* in some run, so the kept rows may be only a part */
     bool reusable;                  /* the kept rows serve the next run too */
     uint64_t asked_rows;            /* right rows of the lookups so far */
+    struct sql_node *choice;        /* if a query is looked up; or NULL */
+    uint32_t distinct_keys;         /* of the kept rows; counted only for a choice */
+    struct sql_node *swapped;       /* runs in place of this join; or NULL */
 
     /* all but inner joins */
     struct join_output output;
@@ -90,6 +93,7 @@ static enum status join_init(struct sql_node *node, struct sql_error *error) {
     state->types = sql_exec_types(node->exec, plan);
     state->match = SQL_ROW_NONE;
     state->lookup = plan->join.looked_up > 0;
+    if (state->lookup) state->choice = sql_exec_find_driver(node->left, SQL_PLAN_CHOICE);
     state->output = outputs[plan->join.kind];
     if (plan->join.in_order) /* the right rows come out by themselves, with their partners */
         state->output =
@@ -125,6 +129,7 @@ static void begin_probe(struct sql_node *node) {
 
 static void join_rescan(struct sql_node *node) {
     struct join_state *state = node->state;
+    sql_exec_rescan_node(state->swapped);
     if (state->reusable) {
         begin_probe(node);
         return;
@@ -160,6 +165,10 @@ static bool meets_by_null(const struct join_state *state, enum sql_side other,
     return state->seen[other].null || sql_column_is_null(key, row);
 }
 
+static bool prefers_whole_query(const struct join_state *state) {
+    return state->choice && state->distinct_keys > state->choice->plan->keys_max;
+}
+
 /* Has the left side read what the kept rows ask for. */
 static enum status look_up(struct sql_node *node, struct sql_error *error) {
     struct join_state *state = node->state;
@@ -168,15 +177,24 @@ static enum status look_up(struct sql_node *node, struct sql_error *error) {
         sql_batch_init(&state->partners, &node->memory, state->types,
                        node->plan->left->column_count, state->store.row_count);
     state->asked_rows += state->store.row_count;
-    return sql_exec_look_up(node->left, state->store.chunks, state->store.chunk_count, error);
+    if (!prefers_whole_query(state))
+        return sql_exec_look_up(node->left, state->store.chunks, state->store.chunk_count, error);
+    sql_exec_rescan_node(node->left);
+    sql_exec_choose_whole(state->choice);
+    return STATUS_OK;
 }
 
 /* A selective filter leaves small batches, which are worth collecting for one request. Never more
- * rows are awaited than have asked before, so the first results are not delayed. */
+ * rows are awaited than have asked before, so the first results are not delayed. But a query would
+ * compute its groups again for each batch, so it gets as many rows as fit in memory. */
 static bool has_enough_to_look_up(const struct sql_node *node) {
-    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024 };
+    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024, SPAN_BYTES = 1024 };
     const struct join_state *state = node->state;
     uint32_t rows = state->store.row_count;
+    if (state->choice && rows > 0)
+        return sql_exec_is_full(node, &node->memory) ||
+               (!prefers_whole_query(state) &&
+                budget_exceeded(node->exec->memory, (uint64_t)rows * SPAN_BYTES));
     return rows > 0 &&
            (node->plan->join.in_order || node->exec->row_by_row || rows >= state->asked_rows ||
             rows >= ENOUGH_ROWS || node->memory.used_bytes >= ENOUGH_BYTES);
@@ -213,6 +231,8 @@ static enum status take_rows(struct sql_node *node, enum sql_side side, struct s
         uint32_t number =
             sql_row_store_append(&state->store, rows->columns, rows->column_count, row);
         if (rows->key_count == 0) continue;
+        if (state->choice && !null)
+            state->distinct_keys += sql_row_index_first(&state->index, hash) == SQL_ROW_NONE;
         sql_row_index_add(&state->index, number, hash);
         state->divisible |= hash != state->index.hashes[0];
     }
@@ -244,6 +264,13 @@ static enum status spill_all(struct sql_node *node, struct sql_error *error) {
     return spill_side(node, SQL_LEFT, error);
 }
 
+/* The larger side was to be kept for later runs, but does not fit. No left row has been read. */
+static enum status swap_sides(struct sql_node *node, struct sql_error *error) {
+    arena_deinit(&node->memory);
+    sql_exec_rescan_node(node->right);
+    return sql_exec_swap_join(node, &((struct join_state *)node->state)->swapped, error);
+}
+
 /* Keeps the right rows, or for a lookup the next of them. */
 static enum status build(struct sql_node *node, struct sql_error *error) {
     struct join_state *state = node->state;
@@ -251,6 +278,7 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
     sql_row_store_init(&state->store, &node->memory, right->types, right->column_count);
     sql_row_index_init(&state->index, &node->memory);
     state->divisible = false;
+    state->distinct_keys = 0;
     for (;;) {
         struct sql_batch *input;
         TRY(sql_partitions_pull(&state->parts, SQL_RIGHT, &input, error));
@@ -258,6 +286,8 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
         if (input == NULL) break;
         TRY(take_rows(node, SQL_RIGHT, error));
         if (state->lookup && has_enough_to_look_up(node)) break;
+        if (node->plan->join.may_swap && sql_exec_is_full(node, &node->memory))
+            return swap_sides(node, error);
         if (state->divisible && !state->lookup) TRY(sql_partitions_check(&state->parts, error));
         if (state->parts.split) return spill_all(node, error);
     }
@@ -518,6 +548,7 @@ static enum status join_next(struct sql_node *node, struct sql_batch **out,
     struct join_state *state = node->state;
     *out = NULL;
     for (;;) {
+        if (state->swapped) return sql_exec_next_of(state->swapped, out, error);
         if (state->phase == JOIN_DONE &&
             (state->lookup ? !state->right_ended : sql_partitions_next(&state->parts)))
             begin_build(node);
@@ -530,4 +561,8 @@ static enum status join_next(struct sql_node *node, struct sql_batch **out,
     }
 }
 
-const struct sql_node_ops sql_exec_join = {join_init, join_next, join_rescan, join_rescan};
+static void join_end(struct sql_node *node) {
+    sql_partitions_reset(&((struct join_state *)node->state)->parts);
+}
+
+const struct sql_node_ops sql_exec_join = {join_init, join_next, join_rescan, join_end};

@@ -198,6 +198,11 @@ static bool give_up_cache(struct sql_node *node) {
     return true;
 }
 
+/* Conflicts, cancellation and storage failures have other statuses, and always end the query. */
+static bool is_sql_error(enum status status) {
+    return status == STATUS_INVALID || status == STATUS_UNSUPPORTED;
+}
+
 /* Goes past the kept rows, and notes which of them are to be given. A key may fail for a row that
  * other conditions drop. The reader then yields all rows, and leaves the error to its filter. */
 static enum status find_chains(struct sql_node *node, struct sql_error *error) {
@@ -214,7 +219,7 @@ static enum status find_chains(struct sql_node *node, struct sql_error *error) {
     state->unhashed = status != STATUS_OK;
     if (status == STATUS_OK) status = compute_keys(node, state->values, NULL, error);
     if (status != STATUS_OK) {
-        if (strncmp(error->sqlstate, "22", 2) != 0) return status; /* not a data exception */
+        if (!is_sql_error(status)) return status;
         sql_error_clear(error);
         return STATUS_OK;
     }
@@ -339,7 +344,7 @@ static enum status fill_hash_table(struct sql_node *reader, struct sql_error *er
 }
 
 /* An SQL error may come from a row that no outer row reaches; otherwise the left input raises it
- * again. Conflicts, cancellation and storage failures have other statuses, and end the query. */
+ * again. */
 static enum status try_to_switch(struct sql_node *node, struct sql_error *error) {
     enum { BACKOFF = 4, ROWS_PER_COST = 300 /* several operators count each row */ };
     struct alternative_state *state = node->state;
@@ -354,8 +359,7 @@ static enum status try_to_switch(struct sql_node *node, struct sql_error *error)
         state->input = node->right;
         return STATUS_OK;
     }
-    if (status != STATUS_OK && status != STATUS_INVALID && status != STATUS_UNSUPPORTED)
-        return status;
+    if (status != STATUS_OK && !is_sql_error(status)) return status;
     sql_error_clear(error);
     sql_exec_rescan_node(shared->first);
     start_over(shared->plan->first, shared);
@@ -373,6 +377,13 @@ static enum status alternative_next(struct sql_node *node, struct sql_batch **ou
     }
     state->running = true;
     return sql_exec_pull(node, state->input, out, error);
+}
+
+const struct sql_node *sql_exec_cache_reader(const struct sql_node *node) {
+    if (node->plan->kind == SQL_PLAN_SHARED) return node->plan->shared.name ? NULL : node;
+    if (node->plan->kind == SQL_PLAN_ALTERNATIVE)
+        return sql_exec_cache_reader(((struct alternative_state *)node->state)->input);
+    return node->left && !node->right ? sql_exec_cache_reader(node->left) : NULL;
 }
 
 static void alternative_rescan(struct sql_node *node) {

@@ -46,10 +46,14 @@ static enum status sort_load(struct sql_node *node, struct sql_error *error) {
     TRY(sql_exec_rows_wanted(node, node->plan->sort.limit, node->plan->sort.offset, &state->wanted,
                              error));
     if (state->runs) return load_runs(node, error);
-    for (;;) {
+    struct sql_node *prefix =
+        node->plan->sort.has_prefix ? sql_exec_find_driver(node, SQL_PLAN_PREFIX) : NULL;
+    for (uint64_t rows = 0;;) {
         struct sql_batch *input;
+        if (prefix) sql_exec_prefix_want(prefix, rows < state->wanted ? state->wanted - rows : 0);
         TRY(sql_exec_pull(node, node->left, &input, error));
         if (!input) return STATUS_OK;
+        rows += sql_batch_rows(input);
         TRY(sql_sorter_add(state->sorter, input, state->wanted, error));
     }
 }

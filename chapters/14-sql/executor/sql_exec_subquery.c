@@ -222,6 +222,8 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
     struct sql_exec *exec = CONTAINER_OF(subqueries, struct sql_exec, subqueries);
     uint32_t count = expr->arg_count;
     struct sql_answers *answers;
+    /* At a range: a row needs a value that the gateway has deferred (sql_program.h). */
+    if (!expr->subquery) return sql_error_from_status(error, STATUS_TOO_LARGE);
     TRY(find(exec, expr, &answers, error));
     if (expr->subquery->column > 0) {
         const struct sql_datum *row = answers->rows[subqueries->questions.current];

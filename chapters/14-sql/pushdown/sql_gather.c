@@ -272,7 +272,7 @@ static void mark_demand(struct sql_plan *plan, enum sql_demand demand) {
     for (; plan; plan = plan->left) {
         enum sql_plan_kind kind = plan->kind;
         if (kind == SQL_PLAN_SCAN) plan->scan.demand = demand;
-        if (kind == SQL_PLAN_LIMIT) demand = SQL_DEMAND_SOME;
+        if (kind == SQL_PLAN_LIMIT || kind == SQL_PLAN_PREFIX) demand = SQL_DEMAND_SOME;
         if (sql_plan_writes(kind) || (kind == SQL_PLAN_SORT && plan->sort.presorted.count == 0) ||
             (kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0))
             demand = SQL_DEMAND_ALL;

@@ -15,11 +15,25 @@ enum { SQL_BROADCAST_ROWS_MAX = 20000, SQL_BROADCAST_BYTES_MAX = 512 * 1024 };
 /* Evaluates what is known, by `context`, which may suspend the coroutine, and fail. */
 enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_context *context,
                              struct buf *out, struct sql_error *error) MUST_CHECK;
+/* The same, but a value with subqueries or stored functions is deferred if its estimated cost is
+ * over `cost_max`: it is not computed, and a range whose rows need it answers TOO_LARGE. */
+struct sql_deferral {
+    double cost_max;
+    double cheapest; /* result: the lowest cost of a deferred value; INFINITY if there is none */
+};
+enum status sql_program_pack_lazily(const struct sql_plan *plan, struct sql_eval_context *context,
+                                    struct sql_deferral *deferral, struct buf *out,
+                                    struct sql_error *error) MUST_CHECK;
 /* Appends the right rows of a join to a packed program. Call it for each, the topmost first. */
 void sql_program_add_broadcast(const struct sql_plan_broadcast *rows, struct buf *program);
 /* The plan, in `arena`. Its scan reads all rows that it is given. NULL: malformed, too large, or
  * with functions that this node does not have. */
 const struct sql_plan *sql_program_unpack(struct slice bytes, struct arena *arena) MUST_CHECK;
+/* A refusal only makes a query slow, so tests would not notice it. They set this before any
+ * statement runs; sql_program_check then fails with XX000 for a program that this release would
+ * refuse, unless for its size. */
+extern bool sql_program_checks_enabled;
+enum status sql_program_check(struct slice bytes, struct sql_error *error) MUST_CHECK;
 
 /* What a program has made of some rows. False, and nothing is appended: it is over the limit. */
 bool sql_result_pack(const struct sql_batch *batch, size_t limit_bytes, struct buf *out) MUST_CHECK;

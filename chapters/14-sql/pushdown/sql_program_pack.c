@@ -2,6 +2,8 @@
  *
  * Pointers to constant texts lose their `const` on the way out: protobuf-c packs them and does not
  * write there. */
+#include <math.h>
+
 #include "expect.h"
 #include "mem.h"
 #include "row_codec.h"
@@ -15,6 +17,7 @@ struct packer {
     struct arena *arena;
     struct sql_eval_context *context;
     struct sql_error *error;
+    struct sql_deferral *deferral; /* or NULL */
 };
 
 static char *text_of(const char *text) { return (char *)(uintptr_t)text; }
@@ -45,11 +48,26 @@ static bool has_no_effects(void *arena, struct sql_expr *node) {
            !sql_plan_dependencies(arena, subquery->plan).is_volatile; /* of an inlined CTE */
 }
 
-/* The value is computed although no row may need it, so that must have no side effects. */
+static bool add_cost(void *arg, struct sql_expr *node) {
+    enum { STORED_FUNCTION_COST = 100 };
+    double *cost = arg;
+    if (node->kind == SQL_EXPR_SUBQUERY) *cost += 1 + node->subquery->plan->cost;
+    if (node->kind == SQL_EXPR_CALL && node->call.function->schema) *cost += STORED_FUNCTION_COST;
+    return true;
+}
+
+/* The value may be computed although no row needs it, so that must have no side effects. */
 static enum status pack_value(struct packer *packer, struct sql_expr *expr, ProgramExpr *wire) {
     struct sql_datum value;
     if (!sql_expr_walk(expr, has_no_effects, packer->arena))
         return sql_error_from_status(packer->error, STATUS_UNSUPPORTED);
+    double cost = 0;
+    (void)sql_expr_walk(expr, add_cost, &cost);
+    if (packer->deferral && cost > packer->deferral->cost_max) {
+        packer->deferral->cheapest = fmin(packer->deferral->cheapest, cost);
+        wire->kind = SQL_EXPR_SUBQUERY;
+        return STATUS_OK;
+    }
     TRY(sql_expr_eval_datum(expr, packer->context, &value, packer->error));
     wire->kind = SQL_EXPR_CONST;
     wire->constant = pack_element(packer, &value);
@@ -193,6 +211,7 @@ static enum status pack_operator(struct packer *packer, const struct sql_plan *p
     default:
         if (!EXPECTED(plan->kind == SQL_PLAN_SORT)) return STATUS_UNSUPPORTED;
         pack_sort_keys(packer, &plan->sort, wire);
+        packer->deferral = NULL; /* the sort is the last node, and always needs its limit */
         TRY(add_exprs(packer, &plan->sort.limit, 1, wire));
         return add_exprs(packer, &plan->sort.offset, 1, wire);
     }
@@ -223,9 +242,16 @@ static enum status add_nodes(struct packer *packer, const struct sql_plan *plan,
 
 enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_context *context,
                              struct buf *out, struct sql_error *error) {
+    return sql_program_pack_lazily(plan, context, NULL, out, error);
+}
+
+enum status sql_program_pack_lazily(const struct sql_plan *plan, struct sql_eval_context *context,
+                                    struct sql_deferral *deferral, struct buf *out,
+                                    struct sql_error *error) {
+    if (deferral) deferral->cheapest = INFINITY;
     struct arena arena;
     arena_init(&arena, 0);
-    struct packer packer = {&arena, context, error};
+    struct packer packer = {&arena, context, error, deferral};
     Program program = PROGRAM__INIT;
     enum status status = add_nodes(&packer, plan, &program);
     if (status == STATUS_OK) rpc_pack(out, &program.base);

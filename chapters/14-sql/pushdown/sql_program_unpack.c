@@ -60,12 +60,16 @@ static bool unpack_constant(const ProgramExpr *wire, struct sql_expr *expr, stru
     return reader_done(&reader);
 }
 
+/* Can a value of one type be read as the other, without a conversion? */
+static bool are_alike(enum sql_type a, enum sql_type b) {
+    return a == b || (sql_type_is_integer(a) && sql_type_is_integer(b)) ||
+           (sql_type_is_string(a) && sql_type_is_string(b));
+}
+
 /* Every `step`th argument from `first` on, as a value of the type. */
 static bool lie_as(const struct sql_expr *expr, uint32_t first, uint32_t step, enum sql_type type) {
     for (uint32_t i = first; i < expr->arg_count; i += step)
-        if (expr->args[i]->type != type &&
-            !(sql_type_is_integer(expr->args[i]->type) && sql_type_is_integer(type)))
-            return false;
+        if (!are_alike(expr->args[i]->type, type)) return false;
     return true;
 }
 
@@ -75,9 +79,11 @@ static bool is_list(const struct sql_expr *expr) {
     bool spreads = false, constant = true;
     for (uint32_t i = 1; i < expr->arg_count; i++) {
         enum sql_type item = expr->args[i]->type;
-        if (item != type && item != SQL_ARRAY(type)) return false;
+        if (item != type && !(sql_type_is_array(item) && are_alike(sql_type_element(item), type)))
+            return false;
         spreads |= item != type;
-        constant &= expr->args[i]->kind == SQL_EXPR_CONST;
+        constant &=
+            expr->args[i]->kind == SQL_EXPR_CONST || expr->args[i]->kind == SQL_EXPR_SUBQUERY;
     }
     return constant || !spreads;
 }
@@ -88,6 +94,8 @@ static bool unpack_kind(const ProgramExpr *wire, const struct sql_plan *input,
     switch (expr->kind) {
     case SQL_EXPR_CONST:
         return unpack_constant(wire, expr, arena);
+    case SQL_EXPR_SUBQUERY: /* a deferred value */
+        return expr->arg_count == 0;
     case SQL_EXPR_COLUMN:
         expr->column.index = wire->column;
         return input != NULL && wire->column < input->column_count &&
@@ -335,7 +343,7 @@ static bool reads_only(const struct sql_expr *expr, const struct sql_plan *input
 static bool is_valid_join(const struct sql_plan *plan) {
     const struct sql_plan_join *join = &plan->join;
     for (uint32_t i = 0; i < join->key_count; i++)
-        if (join->left_keys[i]->type != join->right_keys[i]->type ||
+        if (!are_alike(join->left_keys[i]->type, join->right_keys[i]->type) ||
             !reads_only(join->left_keys[i], plan->left))
             return false;
     return plan->kind == (join->key_count > 0 ? SQL_PLAN_HASH_JOIN : SQL_PLAN_NESTED_LOOP) &&
@@ -401,6 +409,19 @@ const struct sql_plan *sql_program_unpack(struct slice bytes, struct arena *aren
         if (plan == NULL) return NULL;
     }
     return joins_left == 0 ? plan : NULL;
+}
+
+bool sql_program_checks_enabled;
+
+enum status sql_program_check(struct slice bytes, struct sql_error *error) {
+    if (!sql_program_checks_enabled || bytes.len > PROGRAM_BYTES_MAX) return STATUS_OK;
+    struct arena arena;
+    arena_init(&arena, 0);
+    const Program *program = (const Program *)rpc_unpack(&program__descriptor, bytes, &arena);
+    bool passes = !program || width_of(program) >= DEPTH_MAX || sql_program_unpack(bytes, &arena);
+    arena_deinit(&arena);
+    if (passes) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_INTERNAL_ERROR, "the ranges would refuse this program");
 }
 
 /* ---- results --------------------------------------------------------------------------------- */

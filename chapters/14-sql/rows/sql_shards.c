@@ -130,6 +130,10 @@ void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn,
     }
 }
 
+void sql_shard_scan_set_program(struct sql_shard_scan *scan, struct slice program) {
+    txn_scan_set_program(scan->shards[0].cursor, program);
+}
+
 /* Afterwards the shard has rows, or it is done. */
 static enum status fill_shard(struct sql_shard_scan *scan, unsigned number, struct error *error) {
     struct shard_cursor *shard = &scan->shards[number];

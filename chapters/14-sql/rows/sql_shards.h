@@ -46,5 +46,7 @@ void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn,
 enum status sql_shard_scan_next(struct sql_shard_scan *scan, const struct txn_row **rows,
                                 size_t *count, struct error *error) MUST_CHECK;
 void sql_shard_scan_close(struct sql_shard_scan *scan);
+/* As txn_scan_set_program, for a scan that was opened with a program. */
+void sql_shard_scan_set_program(struct sql_shard_scan *scan, struct slice program);
 
 #endif

@@ -1,4 +1,4 @@
-/* sql_planner_implies.c - proves that one condition implies another, for partial indexes.
+/* sql_expr_implies.c - proves that one condition implies another, for partial indexes.
  *
  *   a > 7        implies   a > 5, a <> 3 and a IS NOT NULL
  *   a IN (1, 2)  implies   a < 3, and a = 1 OR a = 2 OR b = 9
@@ -6,7 +6,7 @@
  * AND and OR are taken apart as in PostgreSQL's predtest.c. What remains are comparisons of one
  * expression with constants. A proof that fails or takes too long only costs an index. */
 #include "sql_array.h"
-#include "sql_planner_internal.h"
+#include "sql_expr.h"
 
 enum { PROOF_STEPS_MAX = 20000 };
 enum { LESS = 1, EQUAL = 2, GREATER = 4 };
@@ -26,8 +26,8 @@ struct proof {
 };
 
 static struct value_test list_test(struct proof *proof, const struct sql_expr *in) {
-    struct value_test test = {planner_strip(in->args[0]), in->negated ? LESS | GREATER : EQUAL,
-                              in->negated, NULL, 0};
+    struct value_test test = {sql_expr_strip_widening(in->args[0]),
+                              in->negated ? LESS | GREATER : EQUAL, in->negated, NULL, 0};
     struct sql_datum *values = NULL;
     for (uint32_t i = 1; i < in->arg_count; i++) {
         struct sql_datum item = in->args[i]->constant;
@@ -56,7 +56,7 @@ static struct value_test value_test(struct proof *proof, const struct sql_expr *
     if ((is_true || expr->kind == SQL_EXPR_IS_FALSE || expr->kind == SQL_EXPR_NOT) &&
         !expr->negated)
         return (struct value_test){expr->args[0], EQUAL, false, truth + is_true, 1};
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (!op || !strstr("<= >= <>", op)) return (struct value_test){0};
     bool mirrored = expr->args[0]->kind == SQL_EXPR_CONST;
     const struct sql_expr *value = expr->args[!mirrored];
@@ -64,7 +64,7 @@ static struct value_test value_test(struct proof *proof, const struct sql_expr *
     unsigned accepts = (strchr(op, mirrored ? '>' : '<') ? LESS : 0U) |
                        (strchr(op, '=') ? EQUAL : 0U) |
                        (strchr(op, mirrored ? '<' : '>') ? GREATER : 0U);
-    return (struct value_test){planner_strip(expr->args[mirrored]), accepts, false,
+    return (struct value_test){sql_expr_strip_widening(expr->args[mirrored]), accepts, false,
                                &value->constant, 1};
 }
 
@@ -96,10 +96,10 @@ static bool test_implies(struct proof *proof, struct value_test known, struct va
 
 /* `x > y` and the like are never true of a NULL. */
 static bool excludes_null(const struct sql_expr *known, const struct sql_expr *side) {
-    const char *op = planner_operator(known);
+    const char *op = sql_expr_operator(known);
     if (!op || !strpbrk(op, "=<>~") || known->call.function->not_strict) return false;
-    return sql_expr_equal(planner_strip(known->args[0]), side) ||
-           sql_expr_equal(planner_strip(known->args[1]), side);
+    return sql_expr_equal(sql_expr_strip_widening(known->args[0]), side) ||
+           sql_expr_equal(sql_expr_strip_widening(known->args[1]), side);
 }
 
 static bool leaf_implies(struct proof *proof, const struct sql_expr *known,
@@ -143,7 +143,7 @@ static bool implies(struct proof *proof, const struct sql_expr *known,
     return leaf_implies(proof, known, wanted);
 }
 
-bool planner_implies(const struct sql_expr *known, const struct sql_expr *wanted) {
+bool sql_expr_implies(const struct sql_expr *known, const struct sql_expr *wanted) {
     struct proof proof = {.steps_left = PROOF_STEPS_MAX};
     arena_init(&proof.arena, 0);
     bool proved = implies(&proof, known, wanted);
