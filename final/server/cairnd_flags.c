@@ -283,7 +283,7 @@ const struct cairnd_flag cairnd_flag_table[] = {
     {"range-size", "SIZE", "split ranges above this size", SIZE(node.range_size_bytes),
      .forwarded = true, .fallback = RANGE_SIZE_DEFAULT},
     {"range-load", "N",
-     "with more than 3 nodes, split ranges that sustain N requests per second; 0 disables this",
+     "split ranges that sustain N requests per second if another node can help; 0 disables this",
      .set = set_range_load, .forwarded = true, .fallback = RANGE_LOAD_DEFAULT_PER_S},
     {"leaders-apart", NULL, "disable the automatic placement of leaders",
      SWITCH(node.leaders_apart), .forwarded = true},
