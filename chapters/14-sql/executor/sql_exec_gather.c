@@ -13,7 +13,7 @@ struct gather_state {
     enum sql_type *types;
     struct sql_span *spans;
     size_t span_count;
-    struct sql_deferral deferral;
+    struct sql_program_deferral deferral;
     struct buf program;
     void *cursor; /* of results; NULL: not open */
     void *lent;   /* the same cursor, while the scan has it for its trial */

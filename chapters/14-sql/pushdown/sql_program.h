@@ -17,12 +17,12 @@ enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_contex
                              struct buf *out, struct sql_error *error) MUST_CHECK;
 /* The same, but a value with subqueries or stored functions is deferred if its estimated cost is
  * over `cost_max`: it is not computed, and a range whose rows need it answers TOO_LARGE. */
-struct sql_deferral {
+struct sql_program_deferral {
     double cost_max;
     double cheapest; /* result: the lowest cost of a deferred value; INFINITY if there is none */
 };
 enum status sql_program_pack_lazily(const struct sql_plan *plan, struct sql_eval_context *context,
-                                    struct sql_deferral *deferral, struct buf *out,
+                                    struct sql_program_deferral *deferral, struct buf *out,
                                     struct sql_error *error) MUST_CHECK;
 /* Appends the right rows of a join to a packed program. Call it for each, the topmost first. */
 void sql_program_add_broadcast(const struct sql_plan_broadcast *rows, struct buf *program);

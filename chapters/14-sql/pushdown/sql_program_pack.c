@@ -17,7 +17,7 @@ struct packer {
     struct arena *arena;
     struct sql_eval_context *context;
     struct sql_error *error;
-    struct sql_deferral *deferral; /* or NULL */
+    struct sql_program_deferral *deferral; /* or NULL */
 };
 
 static char *text_of(const char *text) { return (char *)(uintptr_t)text; }
@@ -246,7 +246,7 @@ enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_contex
 }
 
 enum status sql_program_pack_lazily(const struct sql_plan *plan, struct sql_eval_context *context,
-                                    struct sql_deferral *deferral, struct buf *out,
+                                    struct sql_program_deferral *deferral, struct buf *out,
                                     struct sql_error *error) {
     if (deferral) deferral->cheapest = INFINITY;
     struct arena arena;
