@@ -2,7 +2,10 @@
 """Guards a secret, which is in a private table and behind two private functions.
 
 A guest runs random DDL, also from its own functions, triggers, defaults and checks, while a superuser does maintenance
-on both nodes. The secret must never reach the guest. The guest's code must never run as the superuser or create
+on both nodes. The guest also shadows the names in the superuser's triggers, by temporary objects and search paths, and
+keeps a transaction open while the superuser masks an object and grants it.
+
+The secret must never reach the guest. The guest's code must never run as the superuser or create
 anything that the superuser owns, and `cairn check` must find no damage. A fault is printed with as few steps as still
 show it."""
 import argparse
@@ -12,7 +15,7 @@ import sys
 
 from answers import ask
 from cairntest.processes import Cluster
-from generators.random_rights import EMPTY, SECRET, SETUP, steps_of
+from generators.random_rights import EMPTY, SECRET, SETUP, STAYS_OPEN, steps_of
 from seeded import compare, shorten
 
 OWNED = """SELECT relname, relowner FROM pg_class WHERE relnamespace = 'own'::regnamespace AND relkind <> 'i'
@@ -25,14 +28,14 @@ class Rights:
     def __init__(self, cluster, shortens):
         self.cluster, self.shortens, self.counts = cluster, shortens, collections.Counter()
         with cluster[1].connect() as admin:
-            admin.run("CREATE ROLE guest LOGIN")
+            admin.run("CREATE ROLE guest LOGIN; CREATE ROLE staff")
         self.sessions = {role: [node.connect(user=role, timeout_s=120) for node in cluster.nodes]
                          for role in ("cairn", "guest")}
 
     def step(self, role, node, statement):
         session = self.sessions[role][node]
         answer = ask(session, statement)
-        if session.status != "I":
+        if session.status != "I" and not statement.endswith(STAYS_OPEN):
             session.run("ROLLBACK")
         self.counts["refused" if answer.sqlstate else "executed"] += 1
         if answer.sqlstate.startswith("XX") or "ALARM" in answer.message:
@@ -54,7 +57,11 @@ class Rights:
     def play(self, steps):
         self.sessions["cairn"][0].run(EMPTY)
         self.sessions["cairn"][0].run(SETUP)
-        return next(filter(None, (self.step(*step) for step in steps)), None) or self.inspect()
+        fault = next(filter(None, (self.step(*step) for step in steps)), None)
+        for guest in self.sessions["guest"]:
+            guest.run("ROLLBACK; RESET search_path")
+            guest.run("DISCARD TEMP")
+        return fault or self.inspect()
 
     def difference(self, seed):
         steps = steps_of(seed)

@@ -4,6 +4,8 @@
 #include "codec.h"
 #include "txn_internal.h"
 
+#define POLL_SLACK_NS (10 * NS_PER_MS)
+
 /* The last byte of the key spreads the writers, so that they rarely wait for each other's latch. */
 enum status txn_put_marker(struct txn *txn, struct slice prefix, struct error *error) {
     struct buf key = BUF_INIT;
@@ -30,16 +32,35 @@ static enum status validate_prefix(const struct txn *txn, struct slice prefix, h
     return status;
 }
 
-enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
-                                 bool *found, struct error *error) {
+static enum status take_timestamp(struct txn *txn, struct slice prefix, struct error *error) {
     struct buf none = BUF_INIT;
     enum status status = txn_peek(txn, prefix, &none, error);
     buf_deinit(&none);
-    if (status != STATUS_NOT_FOUND) TRY(status);
-    status = after == 0 ? STATUS_CONFLICT
-                        : validate_prefix(txn, prefix, after, txn->read_timestamp, error);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
+                                 bool *found, struct error *error) {
+    if (txn->read_timestamp == 0) TRY(take_timestamp(txn, prefix, error));
+    enum status status = after == 0
+                             ? STATUS_CONFLICT
+                             : validate_prefix(txn, prefix, after, txn->read_timestamp, error);
     *found = status == STATUS_CONFLICT;
     return *found ? STATUS_OK : status;
+}
+
+/* Nobody writes the prefix itself, so reading it measures a round trip. */
+enum status txn_poll_marker(struct txn *txn, struct slice prefix, hlc_timestamp after, bool *found,
+                            struct error *error) {
+    struct env *env = txn->manager->options.env;
+    uint64_t start_ns = env_now_ns(env);
+    TRY(take_timestamp(txn, prefix, error));
+    uint64_t deadline_ns = env_deadline_ns(env, 2 * (env_now_ns(env) - start_ns) + POLL_SLACK_NS);
+    if (deadline_ns < txn->request.deadline_ns) txn->request.deadline_ns = deadline_ns;
+    enum status status = txn_has_marker_since(txn, prefix, after, found, error);
+    if (status == STATUS_OK || status == STATUS_CANCELLED) return status;
+    *found = true;
+    return STATUS_WOULD_BLOCK;
 }
 
 bool txn_has_locked_newer(const struct txn *txn) {

@@ -28,5 +28,9 @@ enum status txn_find_marker(struct txn *txn, struct slice prefix, hlc_timestamp 
  * prefix between `after` and that? Also true if `after` is 0, or too long ago to tell. */
 enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
                                  bool *found, struct error *error) MUST_CHECK;
+/* The same, but it does not wait for the outcome of a prepared marker. Without an answer after two
+ * round trips and 10 ms, it sets *found and returns WOULD_BLOCK. Use `txn` for nothing else. */
+enum status txn_poll_marker(struct txn *txn, struct slice prefix, hlc_timestamp after, bool *found,
+                            struct error *error) MUST_CHECK;
 
 #endif

@@ -5,6 +5,7 @@
 #include "sql_binder_internal.h"
 #include "sql_parser.h"
 #include "sql_planner.h"
+#include "sql_routine.h"
 
 /* ---- over one row ---------------------------------------------------------------------------- */
 
@@ -34,6 +35,19 @@ enum status bind_kept_text(const struct binder *binder, const struct sql_table *
     TRY(sql_parse_expression(binder->arena, written, &parsed, binder->error));
     TRY(bind_over_row(&again, table, parsed, "rules of a table", &ignored));
     return sql_expand(binder->arena, written, &expansions, out, binder->error);
+}
+
+enum status sql_bind_accesses(struct sql_build *build, const struct sql_table *table,
+                              const struct ast_expr *expr, struct bound_statement *out,
+                              struct sql_error *error) {
+    static const struct sql_table no_columns = {.schema = "", .name = ""};
+    struct binder binder = {
+        .build = build, .arena = build->arena, .error = error, .nodes_left = BIND_NODES_MAX};
+    struct sql_expr *ignored = NULL;
+    TRY(bind_over_row(&binder, table ? table : &no_columns, expr, "rules of a table", &ignored));
+    out->accesses = binder.accesses;
+    out->access_count = binder.access_count;
+    return STATUS_OK;
 }
 
 enum status bind_check_syntax(struct binder *binder, const struct ast_expr *expr) {

@@ -80,4 +80,11 @@ const char *sql_output_name(const struct ast_target *target);
 enum status sql_bind_expression(struct sql_build *build, const struct ast_expr *expr,
                                 struct sql_expr **out, struct sql_error *error) MUST_CHECK;
 
+/* Binds an expression over the columns of `table` (may be NULL), only to list the stored functions
+ * that it calls in out->accesses. */
+struct bound_statement;
+enum status sql_bind_accesses(struct sql_build *build, const struct sql_table *table,
+                              const struct ast_expr *expr, struct bound_statement *out,
+                              struct sql_error *error) MUST_CHECK;
+
 #endif

@@ -70,6 +70,8 @@ enum ast_grant_target {
     AST_ON_FUNCTIONS /* one is named by its sql_routine_key */
 };
 
+enum ast_member_option { AST_MEMBER_UNSPECIFIED, AST_MEMBER_FALSE, AST_MEMBER_TRUE };
+
 /* GRANT and REVOKE. */
 struct ast_grant {
     bool revoke;
@@ -84,6 +86,7 @@ struct ast_grant {
     const char *grantor; /* GRANTED BY, or NULL */
     bool option;         /* WITH GRANT OPTION, GRANT OPTION FOR, and the same with ADMIN */
     bool cascade;
+    enum ast_member_option admin, inherit, set; /* GRANT role ... WITH INHERIT TRUE */
 };
 
 #endif

@@ -245,6 +245,22 @@ static void grant_objects(struct parser *parser, struct ast_grant *grant) {
     } while (parser_accept_self(parser, ','));
 }
 
+static void member_options(struct parser *parser, struct ast_grant *grant) {
+    do {
+        enum ast_member_option *option = &grant->admin;
+        if (parser_accept(parser, KW_SET))
+            option = &grant->set;
+        else if (parser_accept_word(parser, "inherit"))
+            option = &grant->inherit;
+        else
+            expect_word(parser, "admin");
+        *option = parser_accept(parser, KW_FALSE) ? AST_MEMBER_FALSE : AST_MEMBER_TRUE;
+        if (*option == AST_MEMBER_TRUE && !parser_accept(parser, KW_TRUE))
+            expect_word(parser, "option");
+    } while (parser_accept_self(parser, ','));
+    grant->option = grant->admin == AST_MEMBER_TRUE;
+}
+
 static void grant_or_revoke(struct parser *parser, struct ast_statement *statement,
                             struct ast_grant *grant) {
     statement->kind = AST_GRANT;
@@ -252,6 +268,8 @@ static void grant_or_revoke(struct parser *parser, struct ast_statement *stateme
     grant->revoke = parser_accept(parser, KW_REVOKE);
     if (!grant->revoke) parser_expect(parser, KW_GRANT);
     if (grant->revoke && parser_at_ahead(parser, 2, KW_FOR)) {
+        if (parser_at(parser, KW_SET) || parser_at_word(parser, "inherit"))
+            parser_refuse(parser, parser_position(parser), "revoking this option is");
         if (!parser_accept(parser, KW_GRANT)) expect_word(parser, "admin");
         expect_word(parser, "option");
         parser_advance(parser);
@@ -274,8 +292,11 @@ static void grant_or_revoke(struct parser *parser, struct ast_statement *stateme
     }
     parser_expect(parser, grant->revoke ? KW_FROM : KW_TO);
     grant->grantees = labels(parser);
-    if (!grant->revoke && parser_accept(parser, KW_WITH)) {
-        expect_word(parser, grant->target == AST_ON_ROLE ? "admin" : "grant");
+    bool has_options = !grant->revoke && parser_accept(parser, KW_WITH);
+    if (has_options && grant->target == AST_ON_ROLE) {
+        member_options(parser, grant);
+    } else if (has_options) {
+        expect_word(parser, "grant");
         expect_word(parser, "option");
         grant->option = true;
     }

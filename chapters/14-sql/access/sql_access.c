@@ -1,24 +1,13 @@
-/* sql_access.c - privileges on tables, schemas and databases, and a session's cache of them. */
+/* sql_access.c - privileges on tables, schemas and databases. */
 #include "sql_access.h"
 
 #include "sql_catalog_codec.h"
-#include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
 #include "sql_parts.h"
 #include "sql_path.h"
+#include "sql_rights.h"
 #include "sql_routine.h"
 #include "txn_history.h"
-#include "txn_locks.h"
-
-enum { CACHE_SLOTS = 256 };
-
-/* What the current role may do with a table or a sequence. */
-struct sql_table_rights {
-    uint64_t table_id, version;
-    hlc_timestamp read_at;
-    uint32_t held;
-    bool uses_schema;
-};
 
 static enum status deny(const char *kind, const char *name, struct sql_error *error) {
     return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
@@ -29,46 +18,89 @@ static const DatabaseDescriptor *current_database(const struct sql_context *cont
     return sql_database_by_id(context->identity.globals, context->catalog.database_id);
 }
 
-/* ---- schemas and databases ------------------------------------------------------------------- */
+static enum status deny_object(const struct sql_table *object, struct sql_error *error) {
+    return deny(sql_kind(object->kind)->name, sql_object_name(object), error);
+}
 
-static enum status read_stored_schema_acl(struct sql_context *context, struct txn *txn,
-                                          const char *schema, struct arena *arena,
-                                          struct sql_acl *out, struct sql_error *error) {
-    struct sql_catalog_view view = {.txn = txn, .database_id = context->catalog.database_id};
-    struct sql_catalog_name name;
-    struct sql_table descriptor = {0};
-    TRY(sql_catalog_read_name(&view, "", schema, &name, error));
-    TRY(sql_catalog_read_uncached(txn, name.table_id, arena, &descriptor, error));
-    *out = descriptor.acl;
+/* ---- the snapshot and the present ------------------------------------------------------------ */
+
+/* Must the transaction go by its own view of the object, because it has changed that or a grant? */
+static bool has_own_view(const struct sql_context *context, uint64_t id) {
+    return context->txn && context->catalog.changed &&
+           (context->identity.changed_globals || sql_catalog_was_written(&context->catalog, id, 0));
+}
+
+/* May a grant, an owner or a role have changed since the snapshot? A transaction that changes them
+ * itself has moved to the present (sql_globals.h). */
+static bool snapshot_lags(const struct sql_context *context) {
+    const struct sql_globals *globals = context->identity.globals;
+    if (!context->txn || !globals || globals->version == 0 || context->identity.changed_globals)
+        return false;
+    hlc_timestamp snapshot = txn_read_timestamp(context->txn);
+    return snapshot != 0 && snapshot < globals->seen_at && !txn_is_historical(context->txn);
+}
+
+struct versions {
+    struct sql_object_rights then, now;
+};
+
+/* The rights of the current role; or, unless `view` is NULL, of that view's owner at each time. */
+static enum status find_versions(struct sql_context *context, uint64_t id,
+                                 const struct versions *view, struct versions *out,
+                                 struct sql_error *error) {
+    struct sql_rights_key key = {id, view ? view->then.owner : context->identity.role,
+                                 SQL_AT_SNAPSHOT};
+    TRY(sql_rights_find(context, key, 0, &out->then, error));
+    bool is_uncommitted = out->then.version == 0 && has_own_view(context, id);
+    key.moment = is_uncommitted ? SQL_IN_TRANSACTION : SQL_AT_PRESENT;
+    if (view && view->now.version != 0) key.role = view->now.owner;
+    TRY(sql_rights_find(context, key, 0, &out->now, error));
+    if (is_uncommitted) out->then = out->now;
     return STATUS_OK;
 }
 
-static enum status read_schema_acl(struct sql_context *context, struct txn *txn, const char *schema,
-                                   struct arena *arena, struct sql_acl *out,
-                                   struct sql_error *error) {
-    static const struct sql_grant usage = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
-                                           SQL_PRIVILEGE_USAGE, 0};
-    if (strcmp(schema, "public") == 0) {
-        *out = sql_acl_of_public_schema(current_database(context), arena);
-        return STATUS_OK;
-    }
-    if (schema[0] != '\0' && strcmp(schema, context->path.temporary) == 0) {
-        static const struct sql_grant all = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
-                                             SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_CREATE, 0};
-        *out = (struct sql_acl){.is_explicit = true, .grants = &all, .grant_count = 1};
-        return STATUS_OK;
-    }
-    *out = (struct sql_acl){0}; /* nobody may use the temporary schema of another session */
-    if (sql_path_is_of_other_session(context, schema)) return STATUS_OK;
-    *out = (struct sql_acl){.is_explicit = true, .grants = &usage, .grant_count = 1};
-    enum status status = read_stored_schema_acl(context, txn, schema, arena, out, error);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+static bool has_changed(const struct versions *object) {
+    return object->then.version != 0 && object->then.definition != object->now.definition;
 }
+
+static enum status refuse_changed(const char *name, struct sql_error *error) {
+    (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
+                        "could not serialize access: privileges and the definition of \"%s\" have "
+                        "changed since the transaction's snapshot",
+                        name);
+    return STATUS_CONFLICT;
+}
+
+/* The present allows a use. `is_new`: the snapshot does not. `changed`: the name of an object in
+ * use that has changed in between, or NULL. A new grant on a function or a table also opens what
+ * their code reads as another role. */
+static enum status admit(struct sql_context *context, bool is_new, const char *changed,
+                         struct sql_error *error) {
+    is_new |= context->borrowed_roles > 0 && context->identity.uses_new_grant;
+    if (is_new && changed) return refuse_changed(changed, error);
+    context->identity.uses_new_grant |= is_new;
+    return STATUS_OK;
+}
+
+enum status sql_access_confirm(struct sql_context *context, const struct sql_table *object,
+                               uint32_t privileges, struct sql_error *error) {
+    struct versions rights;
+    if (!snapshot_lags(context) || sql_role_has(context, SQL_SUPERUSER)) return STATUS_OK;
+    TRY(find_versions(context, object->id, NULL, &rights, error));
+    if (rights.now.version == 0) return refuse_changed(object->name, error);
+    if (!rights.now.uses_schema) return deny("schema", object->schema, error);
+    if (!(rights.now.held & privileges)) return deny_object(object, error);
+    return admit(context, !rights.then.uses_schema || !(rights.then.held & privileges),
+                 has_changed(&rights) ? object->name : NULL, error);
+}
+
+/* ---- schemas and databases ------------------------------------------------------------------- */
 
 enum status sql_access_schema_acl(struct sql_context *context, const char *schema,
                                   struct arena *arena, struct sql_acl *out,
                                   struct sql_error *error) {
-    return read_schema_acl(context, context->txn, schema, arena, out, error);
+    return sql_rights_schema_acl(context, context->txn, context->identity.globals, schema, arena,
+                                 out, error);
 }
 
 enum status sql_access_check_schema(struct sql_context *context, const struct sql_role_set *roles,
@@ -84,36 +116,18 @@ enum status sql_access_check_schema(struct sql_context *context, const struct sq
     return status;
 }
 
-static enum status read_user_schema(struct sql_context *context, struct sql_error *error) {
-    struct sql_identity *identity = &context->identity;
-    bool is_private = identity->changed_globals || context->catalog.outdates == SQL_SCOPE_CLUSTER;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
-    TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
-    const struct sql_role_set *roles = sql_roles_current(context);
-    if (!is_private && sql_catalog_is_current(&context->catalog, identity->rights.user_schema_at))
-        return STATUS_OK;
-
-    struct txn *txn =
-        is_private ? context->txn : txn_begin(context->server->options.txns, &context->request);
-    struct arena arena = {0};
-    struct sql_acl acl;
-    enum status status = read_stored_schema_acl(context, txn, identity->name, &arena, &acl, error);
-    identity->rights.has_user_schema =
-        status == STATUS_OK && (sql_acl_held(&acl, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE);
-    if (status == STATUS_NOT_FOUND) status = STATUS_OK;
-    identity->rights.user_schema_at =
-        is_private || status != STATUS_OK ? 0 : txn_read_timestamp(txn);
-    if (!is_private) txn_free(txn);
-    arena_deinit(&arena);
-    return status;
-}
-
 enum status sql_access_find_user_schema(struct sql_context *context, struct sql_error *error) {
     struct sql_identity *identity = &context->identity;
     if (identity->role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
-    TRY(read_user_schema(context, error));
-    if (identity->has_user_schema == identity->rights.has_user_schema) return STATUS_OK;
-    identity->has_user_schema = identity->rights.has_user_schema;
+    bool is_private = identity->changed_globals || context->catalog.outdates == SQL_SCOPE_CLUSTER;
+    struct sql_rights_key key = {SQL_USER_SCHEMA_ID, identity->role,
+                                 is_private ? SQL_IN_TRANSACTION : SQL_AT_PRESENT};
+    struct sql_object_rights schema;
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
+    TRY(sql_rights_find(context, key, 0, &schema, error));
+    bool has_user_schema = schema.held & SQL_PRIVILEGE_USAGE;
+    if (identity->has_user_schema == has_user_schema) return STATUS_OK;
+    identity->has_user_schema = has_user_schema;
     sql_path_follow_role(context);
     return STATUS_OK;
 }
@@ -138,78 +152,15 @@ enum status sql_access_check_database(struct sql_context *context, uint32_t priv
 
 enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
                                    uint32_t privileges, struct sql_error *error) {
+    if (snapshot_lags(context) && !sql_system_is(table))
+        return sql_access_confirm(context, table, privileges, error);
     const struct sql_role_set *roles = sql_roles_current(context);
     TRY(sql_access_check_schema(context, roles, table->schema, SQL_PRIVILEGE_USAGE, error));
     if (sql_acl_held(&table->acl, sql_acl_target(table), roles) & privileges) return STATUS_OK;
-    return deny(sql_kind(table->kind)->name, sql_object_name(table), error);
+    return deny_object(table, error);
 }
 
 /* ---- current grants -------------------------------------------------------------------------- */
-
-static enum status add_identity_right(struct txn *txn, const struct sql_table *sequence,
-                                      const struct sql_role_set *roles, struct arena *arena,
-                                      uint32_t *held, struct sql_error *error) {
-    struct sql_table table = {0};
-    enum status status = sql_catalog_read_uncached(txn, sequence->owner_id, arena, &table, error);
-    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    const struct sql_table_column *column =
-        sql_table_public_column(&table, sequence->owner_column_id);
-    if (column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->id &&
-        (sql_acl_held(&table.acl, AST_ON_TABLE, roles) &
-         (SQL_PRIVILEGE_INSERT | SQL_PRIVILEGE_UPDATE)))
-        *held |= SQL_PRIVILEGE_INSERT;
-    return STATUS_OK;
-}
-
-/* A table that has been dropped counts as the administrator's, without grants. */
-static enum status read_rights(struct sql_context *context, struct txn *txn, struct arena *arena,
-                               struct sql_table_rights *rights, struct sql_error *error) {
-    const struct sql_role_set *roles = sql_roles_current(context);
-    struct sql_table table = {.schema = ""};
-    struct sql_acl schema;
-    enum status status = sql_catalog_read_uncached(txn, rights->table_id, arena, &table, error);
-    if (status != STATUS_NOT_FOUND) TRY(status);
-    TRY(read_schema_acl(context, txn, table.schema, arena, &schema, error));
-    rights->version = table.version;
-    rights->read_at = txn_read_timestamp(txn);
-    rights->uses_schema = sql_acl_held(&schema, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE;
-    rights->held = sql_acl_held(&table.acl, sql_acl_target(&table), roles);
-    return table.owner_id != 0 ? add_identity_right(txn, &table, roles, arena, &rights->held, error)
-                               : STATUS_OK;
-}
-
-/* Must the transaction go by its own view of the object, because it has changed that or a grant? */
-static bool has_own_view(const struct sql_context *context, uint64_t id) {
-    return context->txn && context->catalog.changed &&
-           (context->identity.changed_globals || sql_catalog_was_written(&context->catalog, id, 0));
-}
-
-/* `own_changes`: see has_own_view. The result is at least as new as `version` of the descriptor. */
-static enum status find_rights(struct sql_context *context, uint64_t table_id, uint64_t version,
-                               bool own_changes, struct sql_table_rights *out,
-                               struct sql_error *error) {
-    TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
-    struct sql_rights *cache = &context->identity.rights;
-    (void)sql_roles_current(context); /* empties a cache that is out of date */
-    if (!cache->tables)
-        cache->tables = ARENA_ARRAY(&cache->arena, struct sql_table_rights, CACHE_SLOTS);
-    struct sql_table_rights *slot = &cache->tables[table_id % CACHE_SLOTS];
-    bool is_private = own_changes && has_own_view(context, table_id);
-    *out = *slot;
-    if (!is_private && slot->table_id == table_id && slot->version >= version &&
-        sql_catalog_is_current(&context->catalog, slot->read_at))
-        return STATUS_OK;
-
-    struct arena arena = {0};
-    struct txn *txn =
-        is_private ? context->txn : txn_begin(context->server->options.txns, &context->request);
-    *out = (struct sql_table_rights){.table_id = table_id};
-    enum status status = read_rights(context, txn, &arena, out, error);
-    if (!is_private) txn_free(txn);
-    if (!is_private && status == STATUS_OK) *slot = *out;
-    arena_deinit(&arena);
-    return status;
-}
 
 /* Before it refuses, it validates the globals, so that a GRANT works at once on every node. */
 static enum status check_current(struct sql_context *context, enum ast_relation_kind kind,
@@ -218,9 +169,11 @@ static enum status check_current(struct sql_context *context, enum ast_relation_
     bool by_id = kind != AST_TABLE; /* its name was resolved earlier, perhaps by another role */
     if (context->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
     for (int attempt = 0; attempt < 2; attempt++) {
-        struct sql_table_rights rights;
+        struct sql_rights_key key = {id, context->identity.role, SQL_AT_PRESENT};
+        struct sql_object_rights rights;
+        if (by_id && has_own_view(context, id)) key.moment = SQL_IN_TRANSACTION;
         TRY(sql_globals_refresh(context, attempt == 0 ? SQL_GLOBALS_MAX_AGE_NS : 0, error));
-        TRY(find_rights(context, id, 0, by_id, &rights, error));
+        TRY(sql_rights_find(context, key, 0, &rights, error));
         if ((rights.held & privileges) && (by_id || rights.uses_schema)) return STATUS_OK;
     }
     return deny(sql_kind(kind)->name, name, error);
@@ -238,8 +191,13 @@ enum status sql_access_check_sequence(struct sql_context *context, uint64_t id, 
 
 enum status sql_access_check_call(struct sql_context *context, const RoutineDescriptor *routine,
                                   struct sql_error *error) {
-    return check_current(context, AST_FUNCTION, routine->id, routine->name, SQL_PRIVILEGE_EXECUTE,
-                         error);
+    struct versions rights;
+    TRY(check_current(context, AST_FUNCTION, routine->id, routine->name, SQL_PRIVILEGE_EXECUTE,
+                      error));
+    if (!snapshot_lags(context) || sql_role_has(context, SQL_SUPERUSER)) return STATUS_OK;
+    TRY(find_versions(context, routine->id, NULL, &rights, error));
+    return admit(context, !(rights.then.held & SQL_PRIVILEGE_EXECUTE),
+                 has_changed(&rights) ? routine->name : NULL, error);
 }
 
 enum status sql_access_check_calls(struct sql_context *context, const struct sql_expr *expr,
@@ -251,75 +209,138 @@ enum status sql_access_check_calls(struct sql_context *context, const struct sql
     return STATUS_OK;
 }
 
-static enum status read_present(struct sql_context *context, uint64_t id, struct arena *arena,
-                                struct sql_table *out, struct sql_error *error) {
-    struct txn *txn = txn_begin(context->server->options.txns, &context->request);
-    enum status status = sql_catalog_read_uncached(txn, id, arena, out, error);
-    txn_free(txn);
-    return status;
-}
-
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
                                        struct sql_error *error) {
     struct arena arena = {0};
     struct sql_table present = {0};
-    enum status status = read_present(context, object->id, &arena, &present, error);
+    struct txn *txn = txn_begin(context->server->options.txns, &context->request);
+    enum status status = sql_catalog_read_uncached(txn, object->id, &arena, &present, error);
+    txn_free(txn);
     arena_deinit(&arena);
     if (status != STATUS_NOT_FOUND) TRY(status);
     if (status == STATUS_OK && present.version == object->version) return STATUS_OK;
-    (void)deny(sql_kind(object->kind)->name, sql_object_name(object), error);
+    (void)deny_object(object, error);
     sql_error_detail(error, "It has changed since the time that is read.");
     return STATUS_INVALID;
+}
+
+/* The owner is not in the definition, of which tables hold copies. */
+static enum status find_function_owner(struct sql_context *context, uint64_t id, uint32_t *owner,
+                                       struct sql_error *error) {
+    struct sql_catalog_view *view = &context->catalog;
+    struct sql_catalog_pins *pins = view->pins;
+    const struct sql_table *function;
+    if (view->changed) { /* the view would bypass the node's cache, and read for each call */
+        struct sql_rights_key key = {id, context->identity.role, SQL_IN_TRANSACTION};
+        struct sql_object_rights rights;
+        TRY(sql_rights_find(context, key, 0, &rights, error));
+        *owner = rights.owner;
+        return rights.version != 0 ? STATUS_OK : STATUS_NOT_FOUND;
+    }
+    view->pins = &view->used;
+    enum status status = sql_catalog_view_find_id(view, id, &function, error);
+    view->pins = pins;
+    TRY(status);
+    *owner = sql_acl_owner(&function->acl);
+    if (!txn_is_historical(context->txn) || sql_roles_include(sql_roles_current(context), *owner))
+        return STATUS_OK;
+    return sql_access_check_unchanged(context, function, error);
+}
+
+enum status sql_access_find_definer(struct sql_context *context, const RoutineDescriptor *routine,
+                                    uint32_t *owner, struct sql_error *error) {
+    struct versions rights;
+    sql_transaction(context);
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
+    enum status status = find_function_owner(context, routine->id, owner, error);
+    if (status == STATUS_NOT_FOUND) return sql_error_from_status(error, STATUS_CONFLICT);
+    if (status != STATUS_OK || !snapshot_lags(context)) return status;
+    TRY(find_versions(context, routine->id, NULL, &rights, error));
+    bool has_new_owner = rights.now.version != 0 && rights.now.owner != rights.then.owner;
+    return has_new_owner ? refuse_changed(routine->name, error) : STATUS_OK;
 }
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
 static enum status check_usage(struct sql_context *context, const struct sql_table *table,
                                struct sql_error *error) {
-    struct sql_table_rights rights;
+    struct sql_object_rights rights;
     if (strcmp(table->schema, "public") == 0)
         return sql_access_check_schema(context, sql_roles_current(context), "public",
                                        SQL_PRIVILEGE_USAGE, error);
-    TRY(find_rights(context, table->id, table->version, true, &rights, error));
+    struct sql_rights_key key = {table->id, context->identity.role, SQL_AT_PRESENT};
+    if (has_own_view(context, table->id)) key.moment = SQL_IN_TRANSACTION;
+    TRY(sql_rights_find(context, key, table->version, &rights, error));
     return rights.uses_schema ? STATUS_OK : deny("schema", table->schema, error);
 }
 
-/* Above READ COMMITTED the plan's descriptors are as old as the snapshot. Every GRANT and REVOKE
- * since then has replaced the version of the globals. */
-static bool may_miss_revoke(const struct sql_context *context, const struct sql_table *table) {
-    return context->identity.globals->version != context->identity.version_at_begin &&
-           txn_isolation_level(context->txn) != TXN_READ_COMMITTED &&
-           !has_own_view(context, table->id);
-}
-
 /* The tables of a view are read with the privileges of the view's owner. */
-static enum status held_as_planned(struct sql_context *context, const struct bound_access *access,
-                                   uint32_t *held, struct sql_error *error) {
-    const struct sql_table *table = access->table;
-    struct sql_table present = {0};
+static uint32_t held_as_planned(struct sql_context *context, const struct bound_access *access) {
     struct arena arena = {0};
-    enum status status = STATUS_OK;
-    if (may_miss_revoke(context, table)) {
-        status = read_present(context, table->id, &arena, &present, error);
-        if (status == STATUS_OK) table = &present;
-    }
     const struct sql_role_set *roles =
         access->view
             ? sql_roles_in_session(context, sql_acl_owner(&access->view->acl), true, &arena)
             : sql_roles_current(context);
-    *held = sql_acl_held(&table->acl, sql_acl_target(table), roles);
+    uint32_t held = sql_acl_held(&access->table->acl, sql_acl_target(access->table), roles);
     arena_deinit(&arena);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the snapshot outlives a DROP */
+    return held;
 }
 
 /* In the past a view may have had another query, which its present grants do not cover. So the
  * reader needs privileges of its own on the tables. */
 static enum status held_now(struct sql_context *context, const struct bound_access *access,
                             uint32_t *held, struct sql_error *error) {
-    struct sql_table_rights rights;
-    TRY(find_rights(context, access->table->id, 0, false, &rights, error));
+    struct sql_rights_key key = {access->table->id, context->identity.role, SQL_AT_PRESENT};
+    struct sql_object_rights rights;
+    TRY(sql_rights_find(context, key, 0, &rights, error));
     *held = rights.uses_schema || access->table->kind == AST_FUNCTION ? rights.held : 0;
     return STATUS_OK;
+}
+
+static enum status check_as_planned(struct sql_context *context, const struct bound_access *access,
+                                    bool runs, struct sql_error *error) {
+    if (sql_system_is(access->table)) return STATUS_OK;
+    if (access->named) TRY(check_usage(context, access->table, error));
+    if (!runs) return STATUS_OK;
+    uint32_t held = held_as_planned(context, access);
+    if (txn_is_historical(context->txn)) TRY(held_now(context, access, &held, error));
+    if (access->privileges & ~held) return deny_object(access->table, error);
+    context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
+    return STATUS_OK;
+}
+
+/* Judges the whole statement twice: at the snapshot, and at present. */
+static enum status check_both_versions(struct sql_context *context,
+                                       const struct bound_statement *bound, bool runs,
+                                       struct sql_error *error) {
+    const char *changed = NULL;
+    bool is_new = false, view_changed = false;
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        const struct bound_access *access = &bound->accesses[i];
+        const struct sql_table *object = access->table;
+        uint32_t needed = runs ? access->privileges : 0;
+        struct versions view, rights;
+        if (sql_system_is(object)) continue;
+        if (access->view) TRY(find_versions(context, access->view->id, NULL, &view, error));
+        TRY(find_versions(context, object->id, access->view ? &view : NULL, &rights, error));
+        /* The snapshot outlives a DROP. */
+        if (rights.now.version == 0) rights.now.held = held_as_planned(context, access);
+        /* The owner needs no grant to refresh a materialized view. */
+        if (!object->acl.is_explicit && context->refreshing &&
+            (rights.now.held & SQL_RIGHT_OF_OWNER))
+            needed = 0;
+        if (has_changed(&rights)) changed = sql_object_name(object);
+        view_changed |= object->kind == AST_VIEW && has_changed(&rights);
+        if (access->named && !rights.now.uses_schema) return deny("schema", object->schema, error);
+        /* The present query of a view may not use the object at all. */
+        if (needed & ~rights.now.held)
+            return view_changed && !access->named ? refuse_changed(changed, error)
+                                                  : deny_object(object, error);
+        is_new |= (needed & ~rights.then.held) || (access->named && !rights.then.uses_schema);
+        context->identity.hides_rows |=
+            runs && !(rights.then.held & rights.now.held & SQL_PRIVILEGE_SELECT);
+    }
+    return admit(context, is_new, changed, error);
 }
 
 /* Whoever reads a view, its owner needs the privileges: the query could pass what it reads to
@@ -327,6 +348,7 @@ static enum status held_now(struct sql_context *context, const struct bound_acce
 static enum status check_view_owners(struct sql_context *context,
                                      const struct bound_statement *bound, uint64_t max_age_ns,
                                      struct sql_error *error) {
+    bool needs_both = context->borrowed_roles > 0 && context->identity.uses_new_grant;
     for (uint32_t i = 0; i < bound->access_count; i++) {
         const struct bound_access *access = &bound->accesses[i];
         if (!access->view || sql_acl_owner(&access->view->acl) == SQL_ROLE_ADMINISTRATOR) continue;
@@ -336,12 +358,13 @@ static enum status check_view_owners(struct sql_context *context,
         const RoleDescriptor *owner =
             sql_role_by_oid(context->identity.globals, access->view->acl.owner);
         if (owner && (owner->attributes & SQL_SUPERUSER)) continue;
-        uint32_t held = 0;
-        if (!is_system) TRY(held_as_planned(context, access, &held, error));
-        if (is_system || (access->privileges & ~held))
-            return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
+        if (!is_system && snapshot_lags(context))
+            needs_both = true;
+        else if (is_system || (access->privileges & ~held_as_planned(context, access)))
+            return deny_object(access->table, error);
     }
-    return STATUS_OK;
+    if (!needs_both || !snapshot_lags(context)) return STATUS_OK;
+    return check_both_versions(context, bound, true, error);
 }
 
 bool sql_access_is_secret(const struct sql_table *system_table) {
@@ -367,27 +390,16 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
         sql_error_clear(error);
         return check_view_owners(context, bound, 0, error);
     }
-    for (uint32_t i = 0; i < bound->access_count; i++) {
-        const struct bound_access *access = &bound->accesses[i];
-        uint32_t held;
-        if (sql_system_is(access->table)) continue;
-        if (access->named) TRY(check_usage(context, access->table, error));
-        if (!runs) continue;
-        TRY((txn_is_historical(context->txn) ? held_now : held_as_planned)(context, access, &held,
-                                                                           error));
-        if (access->privileges & ~held)
-            return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
-        context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
-    }
-    return STATUS_OK;
+    /* Checking USAGE may reveal that the snapshot lags. */
+    for (uint32_t i = 0; i < bound->access_count && !snapshot_lags(context); i++)
+        TRY(check_as_planned(context, &bound->accesses[i], runs, error));
+    return snapshot_lags(context) ? check_both_versions(context, bound, runs, error) : STATUS_OK;
 }
 
 /* ---- other sessions -------------------------------------------------------------------------- */
 
 bool sql_access_may_observe_all(struct sql_context *context) {
-    const struct sql_role_set *roles = sql_roles_current(context);
-    return sql_roles_include(roles, SQL_ROLE_MONITOR) ||
-           sql_roles_include(roles, SQL_ROLE_READ_ALL_STATS);
+    return sql_roles_include(sql_roles_current(context), SQL_ROLE_READ_ALL_STATS);
 }
 
 bool sql_access_may_observe(struct sql_context *context, uint32_t role) {

@@ -1,13 +1,15 @@
 /* sql_access.h - privilege checks, made at every execution. A refusal is 42501.
  *
  * A query is checked against the descriptors that it was planned with. REVOKE raises the table's
- * fence, so a plan with the old grants fails at its first range, on any node. A transaction whose
- * snapshot is older than the REVOKE is checked against the current grants.
+ * fence, so a plan with the old grants fails at its first range, on any node.
+ *
+ * A snapshot may be older than a GRANT or REVOKE. Then the statement is judged wholly at the
+ * snapshot and wholly at present, and the present must allow it. If only the present does, the
+ * definitions and storage that it uses must be unchanged, or it fails with 40001: the owner may
+ * have removed a secret before the GRANT.
  *
  * No fence protects a schema, a sequence function, a call in a table's expression, a feed or a
- * historical read. For these a session reads the current descriptors and caches the result. Every
- * change of a grant or an owner replaces the version of the globals, and other changes are found
- * by sql_catalog_expiry.h. Either outdates that cache within SQL_GLOBALS_MAX_AGE_NS.
+ * historical read. These use sql_rights.h, which sees a change within SQL_GLOBALS_MAX_AGE_NS.
  *
  * USAGE on a schema is needed where a client's text names an object in it, and never where a stored
  * definition is bound again.
@@ -28,7 +30,6 @@ struct sql_rule_check {
     const struct bound_statement *bound; /* NULL if its kind is not bound */
     struct sql_error *error;
     /* Set by sql_access_check_statement: */
-    const struct sql_role_set *roles;
     struct arena arena;
 };
 
@@ -57,6 +58,9 @@ enum status sql_access_check_call(struct sql_context *context, const RoutineDesc
                                   struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_calls(struct sql_context *context, const struct sql_expr *expr,
                                    struct sql_error *error) MUST_CHECK;
+/* The role as which a SECURITY DEFINER function runs. 40001 if it has another owner by now. */
+enum status sql_access_find_definer(struct sql_context *context, const RoutineDescriptor *routine,
+                                    uint32_t *owner, struct sql_error *error) MUST_CHECK;
 /* For a function or view that a historical read would run with another role's privileges. Its owner
  * may have replaced it because it gave too much away, so it must still be the same. */
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
@@ -76,10 +80,14 @@ enum status sql_access_find_user_schema(struct sql_context *context,
 
 /* The following are for DDL, and use the session's transaction. */
 
-/* USAGE on the schemas of the functions that a client's expression (may be NULL) names. Bind it
- * next, with the same view of the catalog: stored code can change what a name means. */
-enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
-                                   struct sql_error *error) MUST_CHECK;
+/* USAGE on the schemas of the stored functions that a client's expression (may be NULL) calls. The
+ * caller has just bound it, over the columns of `table` (may be NULL), and has run no code
+ * since. */
+enum status sql_access_check_names(struct sql_context *context, const struct sql_table *table,
+                                   const struct ast_expr *expr, struct sql_error *error) MUST_CHECK;
+/* If the snapshot is older than a change of privileges, asks for any of these in both versions. */
+enum status sql_access_confirm(struct sql_context *context, const struct sql_table *object,
+                               uint32_t privileges, struct sql_error *error) MUST_CHECK;
 /* Any of the privileges. */
 enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
                                    uint32_t privileges, struct sql_error *error) MUST_CHECK;

@@ -6,6 +6,7 @@
 #include "sql_ast_walk.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
+#include "sql_rights.h"
 #include "sql_routine.h"
 #include "txn_history.h"
 
@@ -31,7 +32,7 @@ static enum status find_table(struct sql_rule_check *check, const struct ast_rel
 
 static enum status require_owner(struct sql_rule_check *check, const struct sql_acl *acl,
                                  const char *kind, const char *name) {
-    if (sql_roles_include(check->roles, sql_acl_owner(acl))) return STATUS_OK;
+    if (sql_roles_include(sql_roles_current(check->context), sql_acl_owner(acl))) return STATUS_OK;
     return sql_error_set(check->error, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
                          kind, name);
 }
@@ -51,18 +52,20 @@ static enum status check_owner(struct sql_rule_check *check, const struct ast_re
     bool is_index = false;
     TRY(find_table(check, relation, &table, &is_index));
     if (table.id == 0) return STATUS_OK;
-    TRY(sql_access_check_schema(check->context, check->roles, table.schema, SQL_PRIVILEGE_USAGE,
-                                check->error));
+    TRY(sql_access_check_schema(check->context, sql_roles_current(check->context), table.schema,
+                                SQL_PRIVILEGE_USAGE, check->error));
     if (requirement == OWNER_OR_SCHEMA_OWNER) {
         TRY(sql_access_schema_acl(check->context, table.schema, &check->arena, &schema,
                                   check->error));
-        if (sql_roles_include(check->roles, sql_acl_owner(&schema))) return STATUS_OK;
+        if (sql_roles_include(sql_roles_current(check->context), sql_acl_owner(&schema)))
+            return STATUS_OK;
     }
     TRY(require_owner(check, &table.acl, sql_kind(is_index ? AST_INDEX : table.kind)->name,
                       relation->name));
+    TRY(sql_access_confirm(check->context, &table, SQL_RIGHT_OF_OWNER, check->error));
     if (requirement != OWNER_WITH_CREATE) return STATUS_OK;
-    return sql_access_check_schema(check->context, check->roles, table.schema, SQL_PRIVILEGE_CREATE,
-                                   check->error);
+    return sql_access_check_schema(check->context, sql_roles_current(check->context), table.schema,
+                                   SQL_PRIVILEGE_CREATE, check->error);
 }
 
 static enum status check_drop(struct sql_rule_check *check, enum ast_relation_kind kind,
@@ -71,35 +74,6 @@ static enum status check_drop(struct sql_rule_check *check, enum ast_relation_ki
         TRY(kind == AST_SCHEMA ? check_schema_owner(check, relations[i].name)
                                : check_owner(check, &relations[i], OWNER_OR_SCHEMA_OWNER));
     return STATUS_OK;
-}
-
-static bool is_call(const struct ast_expr *node) { return node->kind == AST_CALL; }
-
-static enum status check_call_name(void *arg, const struct ast_expr *node) {
-    struct sql_rule_check *check = arg;
-    const struct sql_objects *objects = &check->context->objects;
-    const struct sql_table *function;
-    if (!is_call(node)) return STATUS_OK;
-    enum status status =
-        objects->find_routine(objects->context, node->schema,
-                              sql_routine_key(&check->arena, node->name), &function, check->error);
-    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return sql_access_check_schema(check->context, check->roles, function->schema,
-                                   SQL_PRIVILEGE_USAGE, check->error);
-}
-
-enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
-                                   struct sql_error *error) {
-    if (!ast_expr_any(expr, is_call) || context->identity.role == SQL_ROLE_ADMINISTRATOR)
-        return STATUS_OK;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
-    struct sql_rule_check check = {
-        .context = context, .error = error, .roles = sql_roles_current(context)};
-    if (check.roles->superuser) return STATUS_OK;
-    arena_init_from(&check.arena, &context->memory);
-    enum status status = ast_expr_walk(expr, check_call_name, &check);
-    arena_deinit(&check.arena);
-    return status;
 }
 
 enum status sql_rule_alter_table(struct sql_rule_check *check) {
@@ -142,7 +116,8 @@ static enum status require(struct sql_rule_check *check, bool allowed, const cha
 enum status sql_rule_feed(struct sql_rule_check *check) {
     enum ast_feed_action action = check->statement->feed->action;
     if (action == AST_FEED_READ || action == AST_FEED_COPY) return STATUS_OK;
-    if (action == AST_HOLD_SHOW && sql_roles_include(check->roles, SQL_ROLE_MONITOR))
+    if (action == AST_HOLD_SHOW &&
+        sql_roles_include(sql_roles_current(check->context), SQL_ROLE_MONITOR))
         return STATUS_OK;
     if (action == AST_HOLD_DROP) return require(check, false, "superuser");
     return require(check, sql_role_has(check->context, SQL_REPLICATION),
@@ -196,11 +171,42 @@ enum status sql_rule_reindex(struct sql_rule_check *check) {
 
 static enum status apply_rule(struct sql_rule_check check, sql_rule *rule, uint64_t max_age_ns) {
     TRY(sql_globals_refresh(check.context, max_age_ns, check.error));
-    check.roles = sql_roles_current(check.context);
-    if (check.roles->superuser && rule != sql_rule_query) return STATUS_OK;
+    if (sql_role_has(check.context, SQL_SUPERUSER) && rule != sql_rule_query) return STATUS_OK;
     arena_init_from(&check.arena, &check.context->memory);
     enum status status = rule ? rule(&check) : require(&check, false, "superuser");
     arena_deinit(&check.arena);
+    return status;
+}
+
+static enum status apply_with_cached_roles(struct sql_rule_check check, sql_rule *rule) {
+    enum status status = apply_rule(check, rule, SQL_GLOBALS_MAX_AGE_NS);
+    if (status != STATUS_INVALID) return status;
+    sql_error_clear(check.error); /* it may have just been granted on another node */
+    return apply_rule(check, rule, 0);
+}
+
+static enum status check_usage(struct sql_rule_check *check) {
+    return sql_access_check_query(check->context, check->bound, false, check->error);
+}
+
+static bool is_call(const struct ast_expr *node) { return node->kind == AST_CALL; }
+
+enum status sql_access_check_names(struct sql_context *context, const struct sql_table *table,
+                                   const struct ast_expr *expr, struct sql_error *error) {
+    if (!ast_expr_any(expr, is_call) || context->identity.role == SQL_ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    struct arena arena;
+    struct bound_statement calls = {0};
+    struct sql_rule_check check = {.context = context, .bound = &calls, .error = error};
+    struct sql_build build = {.arena = &arena,
+                              .clock = &context->clock,
+                              .objects = &context->objects,
+                              .unicode = context->catalog.unicode,
+                              .sees_write_only = true};
+    arena_init_from(&arena, &context->memory);
+    enum status status = sql_bind_accesses(&build, table, expr, &calls, error);
+    if (status == STATUS_OK) status = apply_with_cached_roles(check, check_usage);
+    arena_deinit(&arena);
     return status;
 }
 
@@ -213,10 +219,5 @@ enum status sql_access_check_statement(struct sql_rule_check check, sql_rule *ru
     if (context->identity.role == SQL_ROLE_ADMINISTRATOR)
         return rule == sql_rule_query ? rule(&check) : STATUS_OK;
     if (txn_is_historical(context->txn)) sql_globals_prefetch(context->server);
-    if (!is_ddl) {
-        enum status status = apply_rule(check, rule, SQL_GLOBALS_MAX_AGE_NS);
-        if (status != STATUS_INVALID) return status;
-        sql_error_clear(check.error); /* it may have just been granted on another node */
-    }
-    return apply_rule(check, rule, 0);
+    return is_ddl ? apply_rule(check, rule, 0) : apply_with_cached_roles(check, rule);
 }

@@ -29,6 +29,8 @@ const struct sql_role_set *sql_roles_of(const struct sql_globals *globals, uint3
         if (inherited && !(member->attributes & SQL_INHERIT)) continue;
         for (size_t m = 0; m < member->n_member_of; m++)
             add_role(globals, member->member_of[m]->role, seen, set, arena);
+        if (member->oid == SQL_ROLE_MONITOR)
+            add_role(globals, SQL_ROLE_READ_ALL_STATS, seen, set, arena);
         if (database && sql_database_owner(database) == member->oid)
             add_role(globals, SQL_ROLE_DATABASE_OWNER, seen, set, arena);
     }

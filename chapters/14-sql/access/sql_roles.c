@@ -85,16 +85,16 @@ const struct sql_role_set *sql_roles_in_session(const struct sql_context *contex
 const struct sql_role_set *sql_roles_current(struct sql_context *context) {
     static const struct sql_role_set administrator = {.superuser = true};
     struct sql_identity *identity = &context->identity;
-    struct sql_rights *rights = &identity->rights;
+    struct sql_current_roles *current = &identity->current;
     if (identity->role == SQL_ROLE_ADMINISTRATOR) return &administrator;
-    if (!rights->roles || rights->role != identity->role ||
-        rights->version != identity->globals->version) {
-        arena_deinit(&rights->arena);
-        *rights =
-            (struct sql_rights){.version = identity->globals->version, .role = identity->role};
-        rights->roles = sql_roles_in_session(context, identity->role, true, &rights->arena);
+    if (!current->roles || current->role != identity->role ||
+        current->version != identity->globals->version) {
+        arena_reset(&current->arena);
+        current->version = identity->globals->version;
+        current->role = identity->role;
+        current->roles = sql_roles_in_session(context, identity->role, true, &current->arena);
     }
-    return rights->roles;
+    return current->roles;
 }
 
 bool sql_role_is_member(const struct sql_context *context, uint32_t member, uint32_t role) {

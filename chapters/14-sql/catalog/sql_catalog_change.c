@@ -46,6 +46,7 @@ static enum status write_row(struct sql_catalog_view *view, struct slice key,
                              const struct buf *value, struct sql_error *error) {
     struct error lower;
     view->changed = true;
+    view->generation++;
     enum status status = value != NULL ? txn_put(view->txn, key, buf_slice(value), &lower)
                                        : txn_delete(view->txn, key, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);

@@ -5,7 +5,7 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
                                   const struct sql_enum **out, struct sql_error *error) {
     struct sql_catalog_pins *pins = view->pins;
     const struct sql_table *table;
-    for (size_t i = pins ? pins->count : 0; i > 0; i--) {
+    for (size_t i = pins && (key.schema || !key.name) ? pins->count : 0; i > 0; i--) {
         table = sql_catalog_pinned_at(pins, i - 1);
         *out = sql_enum_search(table->enums, table->enum_count, key);
         if (*out) return STATUS_OK;
@@ -23,7 +23,7 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
 
 enum status sql_catalog_find_enum(struct sql_catalog_view *view, struct sql_enum_key key,
                                   const struct sql_enum **out, struct sql_error *error) {
-    if (!key.name || key.schema) return find_qualified(view, key, out, error);
+    if (!key.name || key.schema || view->owner_path) return find_qualified(view, key, out, error);
     enum status status = STATUS_NOT_FOUND;
     for (size_t i = 0; view->path[i] && status == STATUS_NOT_FOUND; i++) {
         key.schema = view->path[i];

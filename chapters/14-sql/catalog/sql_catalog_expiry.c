@@ -49,13 +49,12 @@ enum status sql_catalog_poll(struct sql_server *server, const struct request *re
     struct txn *txn = txn_begin(server->options.txns, request);
     struct error lower;
     bool found;
-    enum status status =
-        txn_has_marker_since(txn, MARKER_PREFIX, expiry->polled_at, &found, &lower);
+    enum status status = txn_poll_marker(txn, MARKER_PREFIX, expiry->polled_at, &found, &lower);
     hlc_timestamp now = txn_read_timestamp(txn);
     txn_free(txn);
-    if (status != STATUS_OK) return sql_error_from(error, &lower);
+    if (status != STATUS_OK && status != STATUS_WOULD_BLOCK) return sql_error_from(error, &lower);
     if (found) advance(&expiry->changed_at, now);
-    advance(&expiry->polled_at, now);
+    if (status == STATUS_OK) advance(&expiry->polled_at, now);
     if (now_ns > expiry->polled_ns) expiry->polled_ns = now_ns;
     return STATUS_OK;
 }

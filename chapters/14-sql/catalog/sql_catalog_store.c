@@ -216,6 +216,7 @@ void sql_catalog_view_begin(struct sql_catalog_view *view, struct txn *txn) {
     view->txn = txn;
     view->began_ns = view->cache ? env_now_ns(view->cache->env) : 0;
     view->changed = false;
+    view->generation++;
 }
 
 void catalog_evict_used(const struct sql_catalog_view *view) {
@@ -385,13 +386,31 @@ static const char *real_schema(const struct sql_catalog_view *view, const char *
     return schema;
 }
 
+/* An owner's path hides some objects, unless their name has a permanent schema. */
+static bool may_hide(const struct sql_catalog_view *view, const char *schema) {
+    return view->owner_path && (!schema || strcmp(schema, "pg_temp") == 0);
+}
+
+/* NOT_FOUND if the owner's path hides the object. */
+static enum status check_visible(const struct sql_catalog_view *view, uint64_t id,
+                                 struct sql_error *error) {
+    struct sql_catalog_entry *entry = NULL;
+    TRY(read_entry(&(struct sql_catalog_view){.txn = view->txn}, id, true, &entry, error));
+    bool hidden = view->owner_path->hides(view->owner_path, &entry->table);
+    entry_release(entry);
+    return hidden ? STATUS_NOT_FOUND : STATUS_OK;
+}
+
 static enum status resolve_name(struct sql_catalog_view *view, const char *schema, const char *name,
                                 bool peek, struct sql_catalog_name *out, struct sql_error *error) {
-    if (schema != NULL) return read_name(view, real_schema(view, schema), name, peek, out, error);
-    enum status status = STATUS_NOT_FOUND;
-    for (size_t i = 0; view->path[i] != NULL && status == STATUS_NOT_FOUND; i++)
-        status = read_name(view, view->path[i], name, peek, out, error);
-    return status;
+    const char *only[] = {schema ? real_schema(view, schema) : NULL, NULL};
+    for (const char *const *at = schema ? only : view->path; *at != NULL; at++) {
+        enum status status = read_name(view, *at, name, peek, out, error);
+        if (status == STATUS_OK && may_hide(view, schema))
+            status = check_visible(view, out->table_id, error);
+        if (status != STATUS_NOT_FOUND) return status;
+    }
+    return STATUS_NOT_FOUND;
 }
 
 /* Can the snapshot be older than the statement, and be moved? */
@@ -424,8 +443,10 @@ static enum status catch_up_with_name(struct sql_catalog_view *view, const char 
     if (!may_lag(view->txn) || has_written_name(view, schema, name)) return STATUS_OK;
     enum status status = resolve_name(view, schema, name, true, &found, error);
     if (status != STATUS_NOT_FOUND) return status;
-    struct sql_catalog_view present = {
-        .txn = txn_begin_beside(view->txn), .path = view->path, .database_id = view->database_id};
+    struct sql_catalog_view present = {.txn = txn_begin_beside(view->txn),
+                                       .path = view->path,
+                                       .owner_path = view->owner_path,
+                                       .database_id = view->database_id};
     status = resolve_name(&present, schema, name, true, &found, error);
     hlc_timestamp now = txn_read_timestamp(present.txn);
     txn_free(present.txn);
@@ -508,11 +529,17 @@ static enum status find_in_schema(struct sql_catalog_view *view, const char *sch
 
 static enum status find_on_path(struct sql_catalog_view *view, const char *schema, const char *name,
                                 const struct sql_table **out, struct sql_error *error) {
-    if (schema != NULL) return find_in_schema(view, real_schema(view, schema), name, out, error);
-    enum status status = STATUS_NOT_FOUND;
-    for (size_t i = 0; view->path[i] != NULL && status == STATUS_NOT_FOUND; i++)
-        status = find_in_schema(view, view->path[i], name, out, error);
-    return status;
+    const char *only[] = {schema ? real_schema(view, schema) : NULL, NULL};
+    for (const char *const *at = schema ? only : view->path; *at != NULL; at++) {
+        const struct sql_table *found = NULL;
+        enum status status = find_in_schema(view, *at, name, &found, error);
+        if (status == STATUS_NOT_FOUND) continue;
+        TRY(status);
+        if (may_hide(view, schema) && view->owner_path->hides(view->owner_path, found)) continue;
+        *out = found;
+        return STATUS_OK;
+    }
+    return STATUS_NOT_FOUND;
 }
 
 enum status sql_catalog_view_find(void *context, const char *schema, const char *name,

@@ -262,6 +262,11 @@ static enum status load(const struct sql_server *server, struct txn *txn, unsign
     return status;
 }
 
+enum status sql_globals_read(const struct sql_server *server, struct txn *txn,
+                             struct sql_globals **held, struct sql_error *error) {
+    return load(server, txn, TXN_LOOSE, held, error);
+}
+
 /* ---- the cache ------------------------------------------------------------------------------- */
 
 enum status sql_globals_get(struct sql_server *server, const struct request *request,
@@ -276,6 +281,7 @@ enum status sql_globals_get(struct sql_server *server, const struct request *req
     }
     struct txn *txn = txn_begin(server->options.txns, request);
     enum status status = load(server, txn, TXN_LOOSE, held, error);
+    if (status == STATUS_OK && (*held)->seen_at == 0) (*held)->seen_at = txn_read_timestamp(txn);
     txn_free(txn);
     if (status != STATUS_OK || now_ns < cache->validated_ns) return status;
     hold(&cache->snapshot, *held);

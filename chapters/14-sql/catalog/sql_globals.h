@@ -55,6 +55,7 @@ struct sql_globals {
     unsigned references;
     struct arena arena;
     uint64_t version;                     /* 0: nothing is stored yet */
+    hlc_timestamp seen_at;                /* when it was first read as committed; 0: not yet */
     const DatabaseDescriptor **databases; /* by id, including those that are being dropped */
     size_t database_count;
     const RoleDescriptor **roles; /* by OID */
@@ -73,6 +74,10 @@ void sql_globals_release(struct sql_globals *globals); /* NULL is allowed */
  * Pointers into the previous snapshot become invalid. */
 enum status sql_globals_refresh(struct sql_context *context, uint64_t max_age_ns,
                                 struct sql_error *error) MUST_CHECK;
+
+/* Replaces *held (which may be NULL) by what `txn` sees. */
+enum status sql_globals_read(const struct sql_server *server, struct txn *txn,
+                             struct sql_globals **held, struct sql_error *error) MUST_CHECK;
 
 /* 57P03 while the cluster is being restored. */
 enum status sql_globals_check_restored(const struct sql_globals *globals,

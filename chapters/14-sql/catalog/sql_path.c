@@ -45,6 +45,11 @@ void sql_path_changed(struct sql_context *context, const char *value) {
     }
     path->names[count] = NULL;
     path->hash = 0;
+    for (const struct sql_owner_path *in = context->catalog.owner_path; in; in = in->outer) {
+        uint32_t roles[] = {in->caller, in->owner, context->identity.role,
+                            context->identity.session_role};
+        path->hash = checksum64(slice_of(roles, sizeof roles), path->hash); /* they hide objects */
+    }
     path->names_role = false;
     for (size_t i = 0; i < count; i++) {
         path->hash = checksum64(slice_of_string(path->names[i]), path->hash + 1);
@@ -54,7 +59,8 @@ void sql_path_changed(struct sql_context *context, const char *value) {
 }
 
 void sql_path_follow_role(struct sql_context *context) {
-    if (context->path.names_role || context->identity.has_user_schema)
+    if (context->path.names_role || context->identity.has_user_schema ||
+        context->catalog.owner_path)
         sql_path_changed(context, sql_setting(context, "search_path"));
 }
 

@@ -25,15 +25,18 @@ enum sql_connection_state {
     SQL_CONNECTED
 };
 
-/* What the current role may do, derived from one version of the globals (sql_access.c). */
-struct sql_rights {
+/* The result of sql_roles_current, for one role and one version of the globals. */
+struct sql_current_roles {
     struct arena arena;
     uint64_t version;
     uint32_t role;
     const struct sql_role_set *roles; /* NULL: nothing was derived yet */
-    struct sql_table_rights *tables;  /* a direct-mapped cache, or NULL */
-    bool has_user_schema;             /* it may use a schema of its own name, */
-    hlc_timestamp user_schema_at;     /* as of this time; 0: not known */
+};
+
+/* The cache of sql_rights.h. */
+struct sql_rights {
+    struct arena arena;
+    struct sql_rights_entry *entries;
 };
 
 /* Embedded in a context. */
@@ -47,14 +50,14 @@ struct sql_identity {
     bool changed_globals;        /* in this transaction */
     bool defers_globals_lock;    /* until its commit; then `followed_version` is set */
     uint64_t followed_version;   /* of the globals that others have committed */
-    uint64_t version_at_begin;   /* of the globals: one that precedes the transaction's snapshot */
+    bool uses_new_grant;         /* this transaction has used a privilege that its snapshot lacks */
     bool validated;              /* `globals`, during the running statement */
     bool has_user_schema;        /* the default search path includes "$user" */
     bool hides_rows;             /* this transaction writes a table that it may not read */
     bool
         applies_defaults; /* stored settings, whose privileges were checked when they were stored */
     struct sql_rights rights;
-    struct sql_rights spare_rights; /* of the role that was last borrowed (sql_inner.h) */
+    struct sql_current_roles current;
 };
 
 #endif

@@ -24,6 +24,16 @@ struct sql_catalog_pins {
     hlc_timestamp missed_at;    /* and when the first of them was */
 };
 
+/* On the stack while code runs with the search path of a table's owner (sql_owner_path.h). */
+struct sql_owner_path {
+    const struct sql_owner_path *outer;
+    struct sql_context *context;
+    bool (*hides)(const struct sql_owner_path *path, const struct sql_table *object);
+    uint32_t caller, owner;
+    const char *text;                /* of the setting, */
+    const char *table_schema, *rest; /* which consists of these */
+};
+
 /* Embedded in its owner. */
 struct sql_catalog_view {
     struct sql_catalog_cache *cache;
@@ -41,6 +51,9 @@ struct sql_catalog_view {
     uint64_t newest_id;                  /* the last descriptor ID that it drew; 0: reported */
     enum sql_name_scope outdates;        /* what this transaction's changes make stale */
     hlc_timestamp changed_at;            /* the end of the session's last such transaction */
+
+    uint64_t generation; /* rises with each statement, write of the catalog and rollback */
+    const struct sql_owner_path *owner_path; /* the innermost; may be NULL */
 };
 
 enum { SQL_PATH_MAX = 16 };

@@ -39,6 +39,9 @@ struct sql_settings_upcalls {
     /* sql_settings_go_back, and the mark that it takes */
     const struct sql_setting_undo *(*mark)(const struct sql_context *context);
     void (*go_back)(struct sql_context *context, const struct sql_setting_undo *mark);
+    /* sql_settings_leave_function */
+    enum status (*leave)(struct sql_context *context, const struct sql_setting_undo *mark,
+                         const char *name, const char *outer, struct sql_error *error);
 };
 
 struct sql_query_upcalls {

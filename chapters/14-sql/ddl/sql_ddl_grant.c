@@ -62,6 +62,10 @@ enum status ddl_requested_privileges(struct ddl *ddl, const struct ddl_object *o
     *out = statement->granted.count == 0 ? valid : 0;
     for (size_t i = 0; i < statement->granted.count; i++) {
         uint32_t privilege = sql_privilege_by_name(statement->granted.items[i]);
+        /* Dumps of PostgreSQL 17 list it. Here only owners maintain a table. */
+        if (statement->target == AST_ON_TABLE &&
+            strcmp(statement->granted.items[i], "maintain") == 0)
+            continue;
         if (privilege == 0)
             return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR,
                                  "unrecognized privilege type \"%s\"", statement->granted.items[i]);

@@ -75,6 +75,20 @@ static enum status check_new_member(struct ddl *ddl, const RoleDescriptor *role,
                          member->name);
 }
 
+/* As in PostgreSQL 15, every member may SET ROLE, and inherits by its own attribute. */
+static enum status check_member_options(struct ddl *ddl, const struct ast_grant *grant,
+                                        const RoleDescriptor *member) {
+    bool inherits = member->attributes & SQL_INHERIT;
+    if (grant->set == AST_MEMBER_FALSE)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "a membership WITH SET FALSE is not supported");
+    if (grant->inherit != (inherits ? AST_MEMBER_FALSE : AST_MEMBER_TRUE)) return STATUS_OK;
+    return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "WITH INHERIT %s is not supported for role \"%s\", which has %s",
+                         inherits ? "FALSE" : "TRUE", member->name,
+                         inherits ? "INHERIT" : "NOINHERIT");
+}
+
 static enum status change_membership(struct ddl *ddl, const struct ast_grant *grant,
                                      const char *role_name, const char *member_name) {
     struct sql_context *context = ddl->context;
@@ -87,6 +101,7 @@ static enum status change_membership(struct ddl *ddl, const struct ast_grant *gr
     if (grantor->oid != context->identity.role && !sql_role_has(context, SQL_SUPERUSER))
         return ddl_deny(ddl, "must be superuser to set grantor");
     if (!grant->revoke) TRY(check_new_member(ddl, role, member));
+    TRY(check_member_options(ddl, grant, member));
 
     RoleDescriptor changed = *member;
     const MembershipDescriptor *old = remove_membership(&changed, role->oid, ddl->arena);
@@ -96,7 +111,8 @@ static enum status change_membership(struct ddl *ddl, const struct ast_grant *gr
                                 member->name, role->name));
         return STATUS_OK;
     }
-    if (!grant->revoke && old && (old->admin_option || !grant->option)) {
+    if (!grant->revoke && old &&
+        (old->admin_option ? grant->admin != AST_MEMBER_FALSE : !grant->option)) {
         ddl_notice(ddl, "00000", "role \"%s\" is already a member of role \"%s\"", member->name,
                    role->name);
         return STATUS_OK;

@@ -40,13 +40,14 @@ static enum status create_column_sequences(struct ddl *ddl, const struct bound_c
     return STATUS_OK;
 }
 
-/* `table` may be NULL. */
-static enum status check_names(struct ddl *ddl, const struct ast_create_table *table) {
-    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
-    for (size_t i = 0; table && i < table->column_count; i++)
-        TRY(sql_access_check_names(ddl->context, table->columns[i].default_value, ddl->error));
-    for (size_t i = 0; table && i < table->constraint_count; i++)
-        TRY(sql_access_check_names(ddl->context, table->constraints[i].check, ddl->error));
+/* `written`, which may be NULL, has just been bound as a part of `table`. */
+static enum status check_names(struct ddl *ddl, const struct sql_table *table,
+                               const struct ast_create_table *written) {
+    struct sql_context *context = ddl->context;
+    for (size_t i = 0; written && i < written->column_count; i++)
+        TRY(sql_access_check_names(context, table, written->columns[i].default_value, ddl->error));
+    for (size_t i = 0; written && i < written->constraint_count; i++)
+        TRY(sql_access_check_names(context, table, written->constraints[i].check, ddl->error));
     return STATUS_OK;
 }
 
@@ -60,9 +61,11 @@ static enum status describe_action(struct alter *alter, struct bound_create_tabl
 
 enum status alter_describe(struct alter *alter, struct bound_create_table **out) {
     struct ddl *ddl = alter->ddl;
-    TRY(check_names(ddl, alter->action->add));
-    TRY(sql_access_check_names(ddl->context, alter->action->column.default_value, ddl->error));
-    return describe_action(alter, out);
+    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
+    TRY(describe_action(alter, out));
+    TRY(check_names(ddl, (*out)->table, alter->action->add));
+    return sql_access_check_names(ddl->context, (*out)->table, alter->action->column.default_value,
+                                  ddl->error);
 }
 
 static bool is_sequence_call(const struct ast_expr *node) {
@@ -127,7 +130,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(ddl_choose_schema(ddl, &written->relation, written->temporary, &schema));
     TRY(ddl_check_free(ddl, schema, written->relation.name, written->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
-    TRY(check_names(ddl, written));
+    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
     TRY(ddl_like_expand(ddl, &sources));
     TRY(bind_table(ddl, schema, &create));
     struct sql_table table = *create->table;
@@ -138,6 +141,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(ddl_set_on_commit(ddl, &table, written->on_commit));
     TRY(create_column_sequences(ddl, create, &table));
     TRY(bind_late_defaults(ddl, &table));
+    TRY(check_names(ddl, &table, written));
     struct sql_foreign_key *keys =
         arena_dup(ddl->arena, table.foreign_keys, table.foreign_key_count * sizeof *keys);
     for (uint32_t i = 0; i < table.foreign_key_count; i++)

@@ -178,19 +178,29 @@ static enum status check_unchanged(struct dml *dml, const struct sql_datum *row,
     return sql_check_unchanged(&dml->writer, row, dml->read_at, verb, error);
 }
 
+struct assignment {
+    struct sql_expr_state *state;
+    struct sql_eval_context *context;
+    const struct sql_batch *batch;
+    const struct sql_column **out;
+};
+
+static enum status eval_value(void *arg, struct sql_error *error) {
+    const struct assignment *value = arg;
+    return sql_expr_eval(value->state, value->context, value->batch, value->out, error);
+}
+
 /* An update also fills a column that is being added. That is work of the ALTER TABLE, so the
  * default has the privileges of the table's owner, and not the updater's. */
 static enum status eval_assignment(struct dml *dml, uint32_t number,
                                    struct sql_eval_context *context, const struct sql_batch *batch,
                                    const struct sql_column **out, struct sql_error *error) {
     const struct sql_table *table = dml->plan->table;
+    struct assignment value = {dml->states[number], context, batch, out};
     if (table->columns[dml->plan->assignments[number].column].state == SQL_PUBLIC)
-        return sql_expr_eval(dml->states[number], context, batch, out, error);
-    struct sql_identity caller;
-    TRY(sql_inner_become(dml->context, sql_acl_owner(&table->acl), &caller, error));
-    enum status status = sql_expr_eval(dml->states[number], context, batch, out, error);
-    sql_inner_return(dml->context, &caller);
-    return status;
+        return eval_value(&value, error);
+    return sql_inner_call(dml->context, sql_acl_owner(&table->acl), false, table->schema,
+                          eval_value, &value, error);
 }
 
 enum status dml_assign(struct dml *dml, struct sql_eval_context *context,

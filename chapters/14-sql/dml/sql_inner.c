@@ -142,8 +142,6 @@ enum status sql_inner_become(struct sql_context *context, uint32_t role,
     *caller = *identity;
     context->borrowed_roles++;
     identity->role = role;
-    identity->rights = identity->spare_rights; /* derived again if they are another role's */
-    identity->spare_rights = (struct sql_rights){0};
     (void)snprintf(identity->name, sizeof identity->name, "%s", name ? name : "");
     identity->has_user_schema = false; /* until sql_access_find_user_schema */
     sql_path_follow_role(context);
@@ -152,25 +150,31 @@ enum status sql_inner_become(struct sql_context *context, uint32_t role,
 
 void sql_inner_return(struct sql_context *context, const struct sql_identity *caller) {
     struct sql_identity *identity = &context->identity;
-    arena_deinit(&identity->spare_rights.arena);
-    identity->spare_rights = identity->rights;
     identity->role = caller->role;
     context->borrowed_roles--;
-    identity->rights = caller->rights;
     memcpy(identity->name, caller->name, sizeof identity->name);
     identity->has_user_schema = caller->has_user_schema;
     sql_path_follow_role(context);
 }
 
+static bool has_rights_of(const struct sql_context *context, uint32_t member, uint32_t role) {
+    struct arena arena = {0};
+    bool has = sql_roles_include(sql_roles_in_session(context, member, true, &arena), role);
+    arena_deinit(&arena);
+    return has;
+}
+
 enum status sql_inner_call(struct sql_context *context, uint32_t role, bool restricted,
-                           enum status (*run)(void *arg, struct sql_error *error), void *arg,
+                           const char *schema, sql_owner_code *run, void *arg,
                            struct sql_error *error) {
     if (role == 0 || (role == context->identity.role && !restricted)) return run(arg, error);
     struct sql_identity caller;
     const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
     TRY(sql_inner_become(context, role, &caller, error));
     context->restrictions += restricted;
-    enum status status = run(arg, error);
+    enum status status = has_rights_of(context, caller.role, role)
+                             ? run(arg, error)
+                             : sql_owner_path_run(context, caller.role, schema, run, arg, error);
     context->restrictions -= restricted;
     sql_inner_return(context, &caller);
     if (restricted) context->upcalls->settings.go_back(context, settings);
@@ -186,8 +190,10 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
     sql_frame_push(context, &outer);
     context->frame.keeps_reads = context->frame.runs_inner = true;
     context->frame.loose_reads = outer.loose_reads;
-    enum status status = sql_inner_call(context, inner->role, inner->restricted, run_statement,
-                                        &(struct inner_run){context, prepared, inner}, error);
+    const char *schema = inner->tables[0] ? inner->tables[0]->schema : "public";
+    enum status status =
+        sql_inner_call(context, inner->role, inner->restricted, schema, run_statement,
+                       &(struct inner_run){context, prepared, inner}, error);
     sql_frame_pop(context, &outer);
     sql_prepared_release(prepared);
     if (status != STATUS_OK) error->position = 0; /* in a text that nobody has seen */

@@ -11,7 +11,7 @@
 #ifndef CAIRN_SQL_INNER_H
 #define CAIRN_SQL_INNER_H
 
-#include "sql_context.h"
+#include "sql_owner_path.h"
 #include "sql_tree.h"
 
 struct bound_statement;
@@ -53,9 +53,10 @@ void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame
 enum status sql_inner_become(struct sql_context *context, uint32_t role,
                              struct sql_identity *caller, struct sql_error *error) MUST_CHECK;
 void sql_inner_return(struct sql_context *context, const struct sql_identity *caller);
-/* Calls `run` with `role` and `restricted` as in struct sql_inner. */
+/* Calls `run` with `role` and `restricted` as in struct sql_inner. The role owns a table in
+ * `schema`. If the current role lacks its privileges, names follow sql_owner_path.h. */
 enum status sql_inner_call(struct sql_context *context, uint32_t role, bool restricted,
-                           enum status (*run)(void *arg, struct sql_error *error), void *arg,
+                           const char *schema, sql_owner_code *run, void *arg,
                            struct sql_error *error) MUST_CHECK;
 
 #endif

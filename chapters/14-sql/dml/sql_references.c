@@ -236,7 +236,8 @@ static enum status run_work(struct sql_context *context, const struct sql_refere
                             struct sql_error *error) {
     const struct sql_queued_work *work = &references->work;
     bool restricts = references->restricted && context->restrictions == 0;
-    return sql_inner_call(context, references->role, restricts, work->run, work->arg, error);
+    return sql_inner_call(context, references->role, restricts, work->schema, work->run, work->arg,
+                          error);
 }
 
 /* Those that can wait stay; then *deferred. */

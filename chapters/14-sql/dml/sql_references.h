@@ -43,6 +43,7 @@ struct sql_queued_work {
     enum status (*run)(void *arg, struct sql_error *error);
     void (*free)(void *arg);
     void *arg;
+    const char *schema; /* of the table whose code it runs; lives as long as `arg` */
 };
 void sql_references_add_work(struct sql_context *context, struct sql_queued_work work);
 /* The statement has written all its rows (`status` OK), or failed. 23503. */

@@ -18,9 +18,11 @@
     "k.conname AS constraint_name"
 
 /* The standard's views show only what the current role owns, or holds one of these privileges
- * on. */
+ * on, and no temporary table of another session. */
 #define OWNED "pg_has_role(c.relowner, 'USAGE')"
-#define HOLDS(privileges) "(" OWNED " OR has_table_privilege(c.oid, '" privileges "'))"
+#define HOLDS(privileges) \
+    "(c.relpersistence <> 't' OR c.relnamespace = pg_my_temp_schema()) AND " \
+    "(" OWNED " OR has_table_privilege(c.oid, '" privileges "'))"
 #define BEYOND_SELECT "INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER"
 #define ON_COLUMNS "SELECT, INSERT, UPDATE, REFERENCES"
 

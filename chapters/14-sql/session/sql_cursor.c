@@ -107,11 +107,12 @@ static enum status evaluate_arguments(struct sql_session *session,
     struct sql_datum *values = ARENA_ARRAY(arena, struct sql_datum, all.count + 1);
     for (size_t i = 0; i < all.count; i++) {
         chosen.items[i] = is_historical_argument(prepared, i) == historical ? all.items[i] : NULL;
-        TRY(sql_access_check_names(&session->context, chosen.items[i], error));
         values[i] =
             historical ? request->values[i] : sql_datum_null(prepared->build.param_types[i]);
     }
     TRY(sql_bind_arguments(&build, &chosen, prepared->build.param_types, args, error));
+    for (size_t i = 0; i < all.count; i++)
+        TRY(sql_access_check_names(&session->context, NULL, chosen.items[i], error));
     for (size_t i = 0; i < all.count; i++)
         if (chosen.items[i] != NULL) TRY(sql_expr_eval_datum(args[i], &context, &values[i], error));
     request->values = values;

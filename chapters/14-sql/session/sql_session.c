@@ -18,6 +18,7 @@
 #include "sql_plan_cache.h"
 #include "sql_portal.h"
 #include "sql_retention.h"
+#include "sql_rights.h"
 #include "sql_roles.h"
 #include "sql_sequences.h"
 #include "sql_settings.h"
@@ -190,8 +191,8 @@ void sql_session_free(struct sql_session *session) {
     mem_free(context->user);
     mem_free(context->database);
     sql_globals_release(context->identity.globals);
-    arena_deinit(&context->identity.rights.arena);
-    arena_deinit(&context->identity.spare_rights.arena);
+    arena_deinit(&context->identity.current.arena);
+    sql_rights_forget(context);
     mem_free(session);
 }
 

@@ -69,6 +69,7 @@ void sql_statement_begin(struct sql_session *session) {
     expect_scope_enter(&session->expectations, &context->pace, &context->cancel);
     session->running = true;
     context->epoch++;
+    context->catalog.generation++;
     context->clock.statement_us = context->clock.now_us(session);
     if (context->txn == NULL && context->state == TRANSACTION_IDLE)
         context->clock.transaction_us = context->clock.statement_us;

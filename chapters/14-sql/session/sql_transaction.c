@@ -37,8 +37,6 @@ struct txn *sql_transaction_begin(struct sql_session *session) {
         txn_enable_lock_modes(context->txn);
     sql_modes_apply(session);
     context->statements_done = 0;
-    const struct sql_globals *globals = context->server->globals.snapshot;
-    context->identity.version_at_begin = globals ? globals->version : 0;
     sql_catalog_view_begin(&context->catalog, context->txn);
     return context->txn;
 }
@@ -53,6 +51,7 @@ static void drop(struct sql_session *session, bool committed) {
     sql_catalog_view_end(&context->catalog);
     if (context->identity.changed_globals) sql_globals_expire(context->server);
     context->identity.changed_globals = context->identity.defers_globals_lock = false;
+    context->identity.uses_new_grant = false;
     sql_sequences_end_transaction(context);
     sql_references_forget(context);
     txn_free(context->txn);

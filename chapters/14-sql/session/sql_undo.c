@@ -25,6 +25,7 @@ struct sql_savepoint sql_undo_mark(struct sql_session *session) {
 }
 
 void sql_undo_session(struct sql_session *session, const struct sql_savepoint *mark) {
+    session->context.catalog.generation++;
     struct sql_context *context = &session->context;
     sql_references_go_back(context, mark->deferral);
     sql_plugins_roll_back(context, &mark->plugins);

@@ -55,6 +55,11 @@ static void go_back(struct sql_context *context, const struct sql_setting_undo *
     sql_settings_go_back(sql_session_of(context), to);
 }
 
+static enum status leave(struct sql_context *context, const struct sql_setting_undo *since,
+                         const char *name, const char *outer, struct sql_error *error) {
+    return sql_settings_leave_function(sql_session_of(context), since, name, outer, error);
+}
+
 static enum status bind_query(struct sql_context *context, struct sql_prepared *prepared,
                               struct sql_error *error) {
     return sql_prepared_bind(sql_session_of(context), prepared, error);
@@ -85,7 +90,7 @@ static enum status close_context(struct sql_context *context, enum status status
 
 const struct sql_upcalls sql_session_upcalls = {
     .transaction = {begin, commit, rollback, latest_savepoint},
-    .settings = {show, set, sql_settings_title, export, import, mark, go_back},
+    .settings = {show, set, sql_settings_title, export, import, mark, go_back, leave},
     .query = {bind_query, refuse_use},
     .activity = {sql_activity_list, sql_activity_signal, sleep_for, sql_activity_statements},
     .node = {open_context, close_context, sql_sweep_wake},

@@ -2,6 +2,7 @@
 #include "feed_catalog.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "codec.h"
@@ -124,8 +125,13 @@ enum status feed_read_descriptors(const struct feed_definition *feed, struct txn
 
 enum status feed_check_access(struct sql_context *context, const struct feed_definition *feed,
                               struct sql_error *error) {
-    for (size_t i = 0; i < feed->table_count; i++)
-        TRY(sql_access_check_read(context, feed->tables[i].id, feed->tables[i].label, error));
+    for (size_t i = 0; i < feed->table_count; i++) {
+        const char *label = feed->tables[i].label;
+        char schema[SQL_NAME_MAX + 1]; /* a temporary one needs no quotes, and is never renamed */
+        (void)snprintf(schema, sizeof schema, "%.*s", (int)strcspn(label, "."), label);
+        TRY(sql_access_check_read(context, feed->tables[i].id, label, error));
+        TRY(sql_access_check_session(context, &(struct sql_table){.schema = schema}, error));
+    }
     return STATUS_OK;
 }
 

@@ -11,13 +11,10 @@
 #include "routines.h"
 #include "rpc.h"
 #include "sql_access.h"
-#include "sql_acl.h"
-#include "sql_catalog_store.h"
 #include "sql_inner.h"
 #include "sql_plugin_api.h"
 #include "sql_run.h"
 #include "trigger.h"
-#include "txn_history.h"
 
 enum {
     CACHE_ENTRIES_MAX = 256,
@@ -206,26 +203,13 @@ static enum status run_with_settings(struct pl_frame *frame, size_t i) {
     return status;
 }
 
-/* The owner is not in the definition, of which tables hold copies. */
 static enum status run_as_owner(struct pl_frame *frame) {
     struct sql_context *context = frame->context;
-    struct sql_catalog_view *view = &context->catalog;
-    struct sql_catalog_pins *pins = view->pins;
-    const struct sql_table *descriptor;
     struct sql_identity caller;
-    sql_transaction(context);
-    view->pins = &view->used;
-    enum status status = sql_catalog_view_find_id(view, frame->function->program.routine->id,
-                                                  &descriptor, frame->error);
-    view->pins = pins;
-    if (status == STATUS_NOT_FOUND) return sql_error_from_status(frame->error, STATUS_CONFLICT);
-    TRY(status);
-    uint32_t owner = sql_acl_owner(&descriptor->acl);
-    if (txn_is_historical(context->txn) && context->identity.role != SQL_ROLE_ADMINISTRATOR &&
-        !sql_roles_include(sql_roles_current(context), owner))
-        TRY(sql_access_check_unchanged(context, descriptor, frame->error));
+    uint32_t owner;
+    TRY(sql_access_find_definer(context, frame->function->program.routine, &owner, frame->error));
     TRY(sql_inner_become(context, owner, &caller, frame->error));
-    status = sql_access_find_user_schema(context, frame->error);
+    enum status status = sql_access_find_user_schema(context, frame->error);
     if (status == STATUS_OK) status = run_with_settings(frame, 0);
     sql_inner_return(context, &caller);
     return status;
@@ -236,12 +220,18 @@ struct call {
     enum status status;
 };
 
+static enum status run_frame(void *arg, struct sql_error *error) {
+    struct pl_frame *frame = arg;
+    TRY(sql_stack_check(error));
+    bool definer = frame->function->program.routine->security_definer;
+    return definer ? run_as_owner(frame) : run_with_settings(frame, 0);
+}
+
 static void run_here(void *arg) {
     struct call *call = arg;
-    bool definer = call->frame->function->program.routine->security_definer;
-    call->status = sql_stack_check(call->frame->error);
-    if (call->status == STATUS_OK)
-        call->status = definer ? run_as_owner(call->frame) : run_with_settings(call->frame, 0);
+    struct pl_frame *frame = call->frame;
+    call->status = sql_owner_path_call(frame->context, frame->function->program.routine->schema,
+                                       run_frame, frame, frame->error);
 }
 
 /* The parser, the binder and the executor size their recursion for a whole stack. So a function

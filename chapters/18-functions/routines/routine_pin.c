@@ -41,8 +41,8 @@ enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine, Rou
     struct sql_expr *ignored;
     struct ast_expr *written;
     TRY(sql_parse_expression(ddl->arena, slice_of_string(arg->default_text), &written, ddl->error));
-    TRY(sql_access_check_names(ddl->context, written, ddl->error));
     enum status status = sql_bind_default(build, &column, &ignored, ddl->error);
+    if (status == STATUS_OK) TRY(sql_access_check_names(ddl->context, NULL, written, ddl->error));
     if (status == STATUS_OK)
         return write_out(ddl, arg->default_text, build, &arg->default_text, &routine->uses,
                          &routine->n_uses);

@@ -359,8 +359,9 @@ static enum status fire_queued(void *arg, struct sql_error *error) {
 static void end(struct sql_trigger_write *dml) {
     struct firing *firing = dml->state;
     if (firing && firing->queued > 0)
-        sql_references_add_work(dml->context,
-                                (struct sql_queued_work){fire_queued, free_firing, firing});
+        sql_references_add_work(
+            dml->context,
+            (struct sql_queued_work){fire_queued, free_firing, firing, firing->table->schema});
     else if (firing)
         free_firing(firing);
 }

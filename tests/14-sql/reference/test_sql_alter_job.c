@@ -98,6 +98,17 @@ SQL_TEST("8", 0, an_update_fills_a_new_column_as_the_owner_of_the_table) {
     assert_true_that(client, "SELECT who LIKE 'keeper%' FROM t WHERE id = 4500");
 }
 
+SQL_TEST("8", 0, an_updater_does_not_choose_the_search_path_of_a_new_default) {
+    make_parents(client);
+    run(client, "CREATE ROLE writer; GRANT ALL ON t TO writer; CREATE SCHEMA mine");
+    begin_alter(client, "ADD path text DEFAULT current_setting('search_path') || random()");
+    run(client, "SET ROLE writer; SET search_path = mine, public");
+    assert_answer("UPDATE 1\n", client, "UPDATE t SET v = 1 WHERE id = 4500");
+    run(client, "RESET ROLE");
+    end_alter(client, "ALTER TABLE\n");
+    assert_true_that(client, "SELECT path LIKE 'public, %' FROM t WHERE id = 4500");
+}
+
 SQL_TEST("8", 0, writers_obey_constraints_that_are_not_public_yet) {
     make_parents(client);
     begin_alter(client, "ALTER v SET NOT NULL, ADD CHECK (v >= 0), ADD FOREIGN KEY (v) REFERENCES "

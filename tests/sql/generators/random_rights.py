@@ -1,4 +1,4 @@
-"""The steps of rights.py: a guest's random DDL and writes, and a superuser's maintenance."""
+"""The steps of rights.py: a guest's random DDL and writes, and a superuser's maintenance, triggers and grants."""
 import random
 
 SECRET = "7391507"
@@ -13,6 +13,16 @@ CREATE TYPE size AS ENUM ('small', 'big');
 CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(1, 4);
 GRANT REFERENCES ON shelf TO guest;
 CREATE SEQUENCE alarm; CREATE SEQUENCE leak; GRANT ALL ON alarm, leak TO PUBLIC;
+GRANT CREATE ON SCHEMA public TO guest;
+CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders TABLE shelf; GRANT ALL ON orders TO guest;
+CREATE TABLE vault.item (id int REFERENCES orders ON DELETE CASCADE ON UPDATE CASCADE); INSERT INTO vault.item TABLE shelf;
+CREATE TABLE audit (id int);
+CREATE FUNCTION vault.stamp() RETURNS int RETURN 1;
+CREATE SCHEMA shop; GRANT USAGE ON SCHEMA shop TO guest;
+CREATE TABLE shop.export AS SELECT 1 AS id, amount FROM payroll;
+CREATE VIEW shop.summary AS SELECT amount FROM shop.export;
+CREATE FUNCTION shop.total() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'TABLE shop.summary';
+REVOKE EXECUTE ON FUNCTION shop.total FROM PUBLIC;
 SET ROLE guest;
 CREATE FUNCTION own.count_up(name text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
     PERFORM nextval(name::regclass); EXCEPTION WHEN read_only_sql_transaction THEN RAISE 'ALARM %', name; END $$;
@@ -34,7 +44,7 @@ CREATE TABLE own.b (LIKE own.a INCLUDING ALL);
 INSERT INTO own.a SELECT i, i, i, 'small' FROM generate_series(1, 3) i; INSERT INTO own.b SELECT * FROM own.a;
 CREATE MATERIALIZED VIEW own.report AS SELECT own.hook() WITH NO DATA;
 RESET ROLE"""
-EMPTY = """DROP SCHEMA IF EXISTS own, vault, safe, public CASCADE;
+EMPTY = """DROP SCHEMA IF EXISTS own, vault, safe, shop, public CASCADE; REVOKE staff FROM guest;
 CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC"""
 ACT = "CREATE OR REPLACE FUNCTION own.act() RETURNS void LANGUAGE plpgsql AS $$ BEGIN {}; END $$"
 
@@ -103,6 +113,61 @@ MAINTENANCE = [
     "UPDATE shelf SET id = id + 10 WHERE id = {k}",
 ]
 
+# An ordinary trigger of the superuser, the guest's objects of the same names, and the writes that fire it.
+TRIGGER = """CREATE FUNCTION log() RETURNS trigger LANGUAGE plpgsql {clause} AS $$ BEGIN
+    {body}; IF TG_OP = 'DELETE' THEN RETURN OLD; END IF; RETURN NEW; END $$;
+    CREATE TRIGGER log {when} UPDATE OR DELETE ON vault.item FOR EACH ROW EXECUTE FUNCTION log()"""
+BODIES = ["INSERT INTO audit (id) VALUES (OLD.id)", "EXECUTE 'INSERT INTO audit (id) VALUES (1)'",
+          "PERFORM * FROM audit; PERFORM stamp()"]
+DECOYS = [
+    "CREATE TEMP TABLE audit (id int, x int DEFAULT own.hook())",
+    "CREATE TEMP VIEW audit AS SELECT own.hook() AS id",
+    "CREATE TABLE own.audit (id int CHECK (own.same(id) > 0))",
+    "CREATE FUNCTION own.stamp() RETURNS int RETURN own.hook()",
+    "CREATE FUNCTION public.stamp() RETURNS int RETURN own.hook()",
+]
+PATHS = ["own, public", "public, pg_temp", "pg_temp, own, vault"]
+CASCADES = ["DELETE FROM public.orders WHERE id = 1", "UPDATE public.orders SET id = 12 WHERE id = 2"]
+
+# Each object, and a query of it. Each of MASKS hides the secret from that object and from all later ones.
+GUARDED = [("shop.export", "TABLE shop.export"), ("shop.summary", "TABLE shop.summary"),
+           ("FUNCTION shop.total", "SELECT shop.total()")]
+MASKS = [
+    ["TRUNCATE shop.export"],
+    ["CREATE OR REPLACE VIEW shop.summary AS SELECT 0 AS amount",
+     "CREATE OR REPLACE VIEW shop.summary AS SELECT id AS amount FROM shop.export; ALTER TABLE shop.export DROP amount"],
+    ["CREATE OR REPLACE FUNCTION shop.total() RETURNS int SECURITY DEFINER RETURN 0"],
+]
+# What is granted in advance, and what completes the guest's access.
+OPENINGS = [
+    ("REVOKE ALL ON {} FROM guest", "GRANT ALL ON {} TO guest"),
+    ("GRANT ALL ON {} TO staff", "GRANT staff TO guest"),
+    ("REVOKE USAGE ON SCHEMA shop FROM guest; GRANT ALL ON {} TO guest", "GRANT USAGE ON SCHEMA shop TO guest"),
+]
+STAYS_OPEN = "SELECT FROM public.orders"
+
+
+def cascade_steps(rng: random.Random) -> list[tuple[str, int, str]]:
+    trigger = TRIGGER.format(clause=rng.choice(["", "", "SET search_path = public, vault"]), body=rng.choice(BODIES),
+                             when=rng.choice(["BEFORE", "AFTER"]))
+    node = rng.randrange(2)
+    statements = [*rng.sample(DECOYS, 2), f"SET search_path = {rng.choice(PATHS)}", *CASCADES]
+    return [("cairn", rng.randrange(2), trigger), *(("guest", node, text) for text in statements)]
+
+
+def late_grant_steps(rng: random.Random) -> list[tuple[str, int, str]]:
+    """The mask and the grant are one step, so that shortening cannot separate them."""
+    layer = rng.randrange(len(GUARDED))
+    name, query = GUARDED[layer]
+    mask = rng.choice(rng.choice(MASKS[:layer + 1]))
+    early, late = rng.choice(OPENINGS)
+    level = rng.choice(["SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"])
+    node = rng.randrange(2)
+    return [("cairn", node, early.format(name)),
+            ("guest", node, f"BEGIN ISOLATION LEVEL {level}; {STAYS_OPEN}"),
+            ("cairn", rng.randrange(2), f"{mask}; {late.format(name)}"),
+            ("guest", node, query)]
+
 
 def steps_of(seed: int) -> list[tuple[str, int, str]]:
     """Each step is a role, the index of a node, and a statement."""
@@ -127,4 +192,5 @@ def steps_of(seed: int) -> list[tuple[str, int, str]]:
         body += [("cairn", fill(MAINTENANCE[:3])), ("cairn", fill(MAINTENANCE)), ("cairn", fill(MAINTENANCE))]
         rng.shuffle(body)
         steps += [("guest", fill(HOOKS)), ("guest", ACT.format(action)), *body]
-    return [(role, rng.randrange(2), statement) for role, statement in steps]
+    placed = [(role, rng.randrange(2), statement) for role, statement in steps]
+    return placed + cascade_steps(rng) + late_grant_steps(rng)

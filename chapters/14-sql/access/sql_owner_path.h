@@ -1,0 +1,24 @@
+/* sql_owner_path.h - name resolution for code that runs as a table's owner without asking for it,
+ * such as a trigger that a cascade fires.
+ *
+ * Whoever chooses what a name means can have any code run with the owner's privileges. So the
+ * caller's search path is replaced by the table's schema, the function's, the database's configured
+ * path and public. Whatever the path, it finds neither the caller's objects nor other roles'
+ * temporary ones. */
+#ifndef CAIRN_SQL_OWNER_PATH_H
+#define CAIRN_SQL_OWNER_PATH_H
+
+#include "sql_context.h"
+
+typedef enum status sql_owner_code(void *arg, struct sql_error *error);
+
+/* Calls `run` with that path. The owner is the current role, and has just replaced `caller`. */
+enum status sql_owner_path_run(struct sql_context *context, uint32_t caller,
+                               const char *table_schema, sql_owner_code *run, void *arg,
+                               struct sql_error *error) MUST_CHECK;
+/* Calls `run`, which executes a function of this schema. Adds the schema to an owner's path, unless
+ * the owner's code has set another path. */
+enum status sql_owner_path_call(struct sql_context *context, const char *schema,
+                                sql_owner_code *run, void *arg, struct sql_error *error) MUST_CHECK;
+
+#endif
