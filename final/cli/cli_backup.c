@@ -365,8 +365,6 @@ static int run_command(const struct cli_options *options, const char *name, cons
                        command_step step) {
     if (dir == NULL || dir[0] == '\0')
         return usage_error(name, step == run_backup ? "needs --to=PATH" : "needs --from=PATH");
-    if (options->backup.at != NULL && step != run_restore)
-        return usage_error(name, "does not take --at");
     if (strstr(dir, "://") != NULL) return usage_error(name, "takes a local directory, not a URL");
     if (dir[0] == '~') return usage_error(name, "does not expand ~ in a path: use $HOME");
     if (strcmp(options->database, CLI_DEFAULT_DATABASE) != 0)
@@ -411,6 +409,5 @@ int cli_backup_verify(const struct cli_options *options) {
 }
 
 int cli_restore(const struct cli_options *options) {
-    if (options->backup.to != NULL) return usage_error("restore", "does not take --to");
     return run_command(options, "restore", options->backup.from, run_restore);
 }

@@ -4,14 +4,31 @@
 
 #include "cli.h"
 
+/* What a command works on. */
+enum cli_target {
+    CLI_NODE,         /* the one that --host and --port name */
+    CLI_ANY_OF_NODES, /* likewise, and --host may be a list */
+    CLI_LOCAL_NODES,  /* those in --dir */
+    CLI_LOCAL_FILES,  /* their process IDs and logs, without a connection */
+    CLI_CERTIFICATES,
+    CLI_NO_CLUSTER /* other files, or temporary nodes of its own */
+};
+
 struct cli_command {
     const char *name;      /* "range" */
     const char *action;    /* "merge"; NULL for a command of one word */
     const char *arguments; /* one word for each argument it accepts: "LEFT RIGHT" */
     int (*run)(const struct cli_options *options);
-    const char *summary;                  /* its line in the list of commands */
-    const char *details;                  /* lines that its own help adds; may be empty */
-    const char *flags;                    /* lines that describe its flags */
+    const char *summary; /* its line in the list of commands */
+    const char *details; /* lines that its own help adds; may be empty */
+    enum cli_target target;
+    const char *flags; /* the names of those that it takes, each between blanks */
+    struct {
+        const char *name, *help;
+    } own_flags[4];      /* further ones, with the meaning that they have here */
+    const char *refuses; /* flags of other commands for which a warning is not enough */
+    const char *instead; /* how to select a time without a flag; or NULL */
+    bool starts_nodes;   /* it passes flags on to them */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */
 };
 

@@ -134,9 +134,6 @@ static int run(const struct cli_options *options, kv_action *action, struct cair
     const char *key = options->arguments[0];
     if (key == NULL && action != scan_keys && action != watch_keys)
         return fail(2, "KEY is missing");
-    if (options->ttl_s != 0 && action != put_key) return fail(2, "--ttl is only for kv put");
-    if (options->revision != 0 && action != watch_keys)
-        return fail(2, "--revision is only for kv watch");
     struct kv_request request = {cairn_text(key != NULL ? key : ""), value, options->ttl_s,
                                  options->revision};
     struct cairn *client = open_client(options);
@@ -282,8 +279,6 @@ static int run_script(struct cairn *client) {
 }
 
 int cli_kv_prompt(const struct cli_options *options) {
-    if (options->ttl_s != 0 || options->revision != 0)
-        return fail(2, "the prompt takes neither --ttl nor --revision");
     struct cairn *client = open_client(options);
     if (client == NULL) return 2;
     int status = isatty(STDIN_FILENO) ? run_terminal(client) : run_script(client);

@@ -176,7 +176,7 @@ def a_node_may_come_back_at_another_address():
         cluster[2].kill()  # so nothing is written unless node 1 finds node 3
         with cluster[1].connect() as connection:
             equal("CREATE TABLE", connection.query("CREATE TABLE t (id int4 PRIMARY KEY)").tag)
-        within(cluster[1].log_text(), f"peer=3 is at 127.0.0.1:{moved.port} now")
+        within(cluster[1].log_text(), f"peer address changed node=1 peer=3 address=127.0.0.1:{moved.port}")
 
 
 @test

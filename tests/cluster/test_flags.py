@@ -1,8 +1,9 @@
-"""Every abbreviation of a flag that a release accepted is still accepted, and QUIC says what it needs."""
+"""Flags are obeyed or refused, released abbreviations are still accepted, and QUIC says what it needs."""
 import os
+import re
 
 from cairntest.check import equal, fails, skip, test, within
-from cairntest.processes import BUILD, CAIRND, Cluster, run_program, until
+from cairntest.processes import BUILD, CAIRN, CAIRND, Cluster, run_program, until
 
 # One string for each release.
 RELEASED = {
@@ -30,6 +31,40 @@ def released_abbreviations_of_flags_are_accepted():
         for word in sorted({word for flags in releases for word in abbreviations(flags.split())}):
             code, text = run_program([f"{BUILD}/{program}", word, "--version"])
             equal(0, code, f"{program} {word}: {text}")
+
+
+@test
+def no_command_silently_ignores_the_flag_of_another():
+    commands = re.findall(r"^  ([a-z]+(?: [a-z]+)?)", run_program([CAIRN, "help"])[1], re.M)
+    takes = {}
+    for command in commands:
+        text = run_program([CAIRN, "help", *command.split()])[1].partition("Passed on")[0]
+        takes[command] = {re.sub("=$", "=1", flag) for flag in re.findall(r"^  (--[a-z-]+=?)", text, re.M)}
+    selecting = {f"--{name}=1" for name in ("at", "until", "cursor", "from", "to", "revision")}
+    everything = set().union(*takes.values())
+    assert selecting < everything
+    for command in commands:
+        foreign = everything - takes[command]
+        refused = foreign & (selecting | {"--ttl=1"} if command.startswith("kv") else selecting)
+        # Each line has a flag that is refused, so that no command runs.
+        code, text = run_program([CAIRN, *command.split(), *everything])
+        equal(2, code, text)
+        for verb, flags in (("does not take", refused), ("ignores", foreign - refused)):
+            equal({flag.removesuffix("=1") for flag in flags}, set(re.findall(f"{verb} (--[a-z-]+)", text)), command)
+    within(run_program([CAIRN, "restore", "--until=1"])[1], "--at=TIME")
+
+
+@test
+def cluster_stop_refuses_the_address_of_another_cluster():
+    cluster = Cluster(nodes=1)
+    command = [CAIRN, f"--dir={cluster.directory}", "cluster"]
+    equal(0, *run_program([*command, "start", "--nodes=1", f"--port={cluster.port}"]))
+    for flag in (f"--port={cluster.port + 1}", "--host=127.0.0.2"):
+        code, text = run_program([*command, "stop", flag])
+        equal(1, code, text)
+        within(text, "--dir")
+    code, text = run_program([*command, "stop", f"--port={cluster.port}"])
+    equal((0, "node 1 stopped"), (code, text.strip()))
 
 
 @test

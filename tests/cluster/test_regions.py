@@ -13,7 +13,9 @@ STALE_COUNT = "SELECT count(*) FROM t AS OF SYSTEM TIME follower_read_timestamp(
 
 
 def cairn(cluster, *words, status=0):
-    flags = [f"--dir={cluster.directory}", f"--port={cluster.port}", "--wait=180"]
+    flags = [f"--dir={cluster.directory}", f"--port={cluster.port}"]
+    if words[1] not in ("list", "set", "settings"):
+        flags.append("--wait=180")
     code, text = run_program([CAIRN, *words, *flags], deadline_s=400 * SLOW)
     equal(status, code, text)
     return text

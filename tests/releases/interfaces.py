@@ -63,7 +63,8 @@ def offered(root: Path) -> Names:
         "lib": library,
         "exercise": for_exercises(root) - library,
         "cairnd": found(FLAG, root.glob("final/**/cairnd*.c")),
-        "cairn": found(FLAG, [*root.glob("final/**/cairn.c"), *root.glob("final/**/cli_commands.c")]),
+        "cairn": found(FLAG, [*root.glob("final/**/cairn.c"), *root.glob("final/**/cli_commands.c"),
+                              *root.glob("final/**/cli_flags.c")]),
         "target": {name for names in found(r"^(?:\.PHONY:|EXERCISES :=)(.*)", makefiles)
                    for name in names.split() if "$" not in name},
         "route": found(r'(?:\{|, )"(/[a-z][\w./]*|/)", (?:"\w+/|script)', server)

@@ -66,12 +66,14 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
                      const struct error *reason) {
     struct peer *peer = arg;
     if (identity != NULL) {
-        log_info(env_log(peer->peers->rpc->env), "peers", "connected peer=%" PRIu64 " at %s",
-                 peer->node_id, rpc_client_address(client));
+        log_info(env_log(peer->peers->rpc->env), "peers",
+                 "connected to peer peer=%" PRIu64 " address=%s", peer->node_id,
+                 rpc_client_address(client));
         connect_data(peer);
     } else {
-        log_info(env_log(peer->peers->rpc->env), "peers", "lost peer=%" PRIu64 " at %s: %s",
-                 peer->node_id, rpc_client_address(client), reason->message);
+        log_warn(env_log(peer->peers->rpc->env), "peers",
+                 "connection to peer lost peer=%" PRIu64 " address=%s reason=\"%s\"", peer->node_id,
+                 rpc_client_address(client), reason->message);
         stop_dialling_data(peer);
     }
     if (peer->peers->set != NULL)
@@ -122,8 +124,8 @@ void peers_set_address(struct peers *peers, uint64_t node_id, const char *addres
     } else if (peer->state == PEER_DISMISSED) {
         return;
     } else if (strcmp(rpc_client_address(peer->client), address) != 0) {
-        log_info(env_log(peers->rpc->env), "peers", "peer=%" PRIu64 " is at %s now", node_id,
-                 address);
+        log_info(env_log(peers->rpc->env), "peers",
+                 "peer address changed peer=%" PRIu64 " address=%s", node_id, address);
         rpc_client_move(peer->client, host, port);
     }
     if (peer->state == PEER_UNPLACED) list_as_placed(peers, node_id);
@@ -225,8 +227,8 @@ static void on_chunk_reply(void *arg, enum status status, struct slice reply,
     mem_free(arg);
     /* The replica gets to know only the status, and this one has many causes. */
     if (status == STATUS_INVALID)
-        log_warn(env_log(call.env), "peers", "peer=%" PRIu64 " refuses a snapshot: %s", call.to,
-                 error->message);
+        log_warn(env_log(call.env), "peers", "snapshot refused peer=%" PRIu64 " reason=\"%s\"",
+                 call.to, error->message);
     call.done(call.arg, status);
 }
 

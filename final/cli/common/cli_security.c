@@ -28,28 +28,12 @@ static const char *variable(const char *name) {
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-static bool is_one_of(const char *word, const char *const *words) {
-    for (; word != NULL && *words != NULL; words++)
-        if (strcmp(word, *words) == 0) return true;
-    return false;
-}
-
-static bool manages_local_nodes(const struct cli_command *command) {
-    static const char *const actions[] = {"start", "add", "restart", "status", NULL};
-    return strcmp(command->name, "cluster") == 0 && is_one_of(command->action, actions);
-}
-
-/* These connect to no node, or only to temporary ones of their own. */
 static bool needs_no_credentials(const struct cli_command *command) {
-    static const char *const names[] = {"migrate", "recover", NULL};
-    return is_one_of(command->name, names) || command->run == cli_cluster_stop ||
-           command->run == cli_cluster_logs || command->run == cli_backup_list ||
-           command->run == cli_backup_verify;
+    return command->target == CLI_LOCAL_FILES || command->target == CLI_NO_CLUSTER;
 }
 
 bool cli_command_connects(const struct cli_command *command) {
-    return !needs_no_credentials(command) && !manages_local_nodes(command) &&
-           strcmp(command->name, "cert") != 0;
+    return command->target == CLI_NODE || command->target == CLI_ANY_OF_NODES;
 }
 
 /* A local cluster is secure if DIR/certs exists, even as a dangling link. */
@@ -58,9 +42,9 @@ static const char *choose_dir(const struct cli_command *command,
     struct stat info;
     const char *local = lstat(process.local_dir, &info) == 0 ? process.local_dir : NULL;
     if (needs_no_credentials(command)) return NULL;
-    if (manages_local_nodes(command)) return local;
+    if (command->target == CLI_LOCAL_NODES) return local;
     if (options->certs != NULL) return options->certs;
-    if (strcmp(command->name, "cert") == 0)
+    if (command->target == CLI_CERTIFICATES)
         return variable("CAIRN_CERTS") != NULL ? variable("CAIRN_CERTS") : local;
     return local != NULL && options->targets_local_cluster ? local : variable("CAIRN_CERTS");
 }
@@ -100,7 +84,7 @@ bool cli_security_open(const struct cli_command *command, struct cli_options *op
         !cli_cert_prepare_cluster(options, process.local_dir))
         return false;
     options->certs = choose_dir(command, options);
-    if (strcmp(command->name, "cert") == 0 || needs_no_credentials(command)) return true;
+    if (command->target == CLI_CERTIFICATES || needs_no_credentials(command)) return true;
     if (asks_for_tls && options->certs == NULL) {
         fprintf(stderr, "cairn: there is no secure cluster in %s; see cairn cluster start --help\n",
                 options->dir);

@@ -1,0 +1,311 @@
+/* cli_flags.c - see cli_flags.h. */
+#include "cli_flags.h"
+
+#include <assert.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "address.h"
+#include "cairnd_flags.h"
+#include "cli_defaults.h"
+#include "cli_endpoints.h"
+#include "cli_region.h"
+#include "mem.h"
+#include "rest_request.h"
+
+struct flag {
+    const char *name;
+    const char *value; /* as the help shows it; NULL if the flag takes none */
+    const char *help;  /* NULL: each command has its own */
+    enum { SWITCH, TEXT, PATH, HOST, SQL, TTL, NUMBER, PORT, REVISION, GATEWAYS } kind;
+    size_t offset;     /* in struct cli_options */
+    unsigned long max; /* of a number */
+    bool selects;      /* data or a time, so it is never ignored */
+};
+
+#define SETS(how, field) .kind = (how), .offset = offsetof(struct cli_options, field)
+
+static const struct flag flags[] = {
+    {"command", "SQL", "or -c: run these statements and exit; several run in order, in one session",
+     SETS(SQL, sql)},
+    {"to", "PATH", "the backup directory; created if it is missing", SETS(TEXT, backup.to),
+     .selects = true},
+    {"from", "PATH", "the backup directory", SETS(TEXT, backup.from), .selects = true},
+    {"at", "TIME", "restore the state at this time (default: the latest backup)",
+     SETS(TEXT, backup.at), .selects = true},
+    {"full", NULL, "also write a new full backup, so that older files can be deleted",
+     SETS(SWITCH, backup.full)},
+    {"initial-scan", NULL, "start with the existing rows, unless the feed resumes",
+     SETS(SWITCH, feed.initial_scan)},
+    {"cursor", "TIME", "start after this time (default: now)", SETS(TEXT, feed.cursor),
+     .selects = true},
+    {"until", "TIME", "exit at this time, which must not be in the future", SETS(TEXT, feed.until),
+     .selects = true},
+    {"name", "NAME", "create or resume a named feed, whose position the cluster stores",
+     SETS(TEXT, feed.name)},
+    {"revision", "N", "start with this revision (default: the next)", SETS(REVISION, revision),
+     LONG_MAX, .selects = true},
+    {"ttl", "TIME", NULL, SETS(TTL, ttl_s)},
+    {"output", "DIR", "write the files there instead, with a copy of ca.crt", SETS(PATH, output)},
+    {"remove", NULL, "also move the replicas, and remove the nodes permanently",
+     SETS(SWITCH, remove)},
+    {"force", NULL, "continue even if another node is down or does not keep up",
+     SETS(SWITCH, force)},
+    {"lines", "N",
+     "show the last N lines of each log (default: " CLI_TEXT_OF(CLI_DEFAULT_LOG_LINES) ")",
+     SETS(NUMBER, log_lines), 1000000000},
+    {"follow", NULL, "keep printing new lines until interrupted", SETS(SWITCH, follow)},
+    {"faults", "N",
+     "number of faults, 1 to 1000 (default: " CLI_TEXT_OF(CLI_DEFAULT_CHAOS_FAULTS) ")",
+     SETS(NUMBER, faults), 1000},
+    {"gateways", "N", "also start N gateway nodes, which hold no replicas; 15 nodes in all",
+     SETS(GATEWAYS, gateways), CLI_NODES_MAX - 1},
+    {"regions", "A,B", "assign the nodes to these simulated regions in turn; A is the home region",
+     SETS(TEXT, regions)},
+    {"round-trip", "MS",
+     "between those regions, 1 to 300 (default: " CLI_TEXT_OF(CLI_DEFAULT_ROUND_TRIP_MS) ")",
+     SETS(NUMBER, round_trip_ms), CLI_ROUND_TRIP_MAX_MS},
+    {"wait", "S",
+     "seconds to wait or retry, 1 to 3600 (default: " CLI_TEXT_OF(CLI_DEFAULT_WAIT_S) ")",
+     SETS(NUMBER, wait_s), 3600},
+    {"database", "DB", "the database to connect to (default: " CLI_DEFAULT_DATABASE ")",
+     SETS(TEXT, database)},
+    {"host", "H", "host of any node (default: " CLI_DEFAULT_HOST ")", SETS(HOST, host)},
+    {"port", "P",
+     "its port (default: the first port of the cluster in DIR, or " CLI_TEXT_OF(
+         CLI_DEFAULT_PORT) ")",
+     SETS(PORT, port), UINT16_MAX},
+    {"nodes", "N", "the nodes have N ports from P on (default: those in DIR)", SETS(NUMBER, nodes),
+     CLI_NODES_MAX},
+    {"dir", "DIR", "directory of the local cluster (default: " CLI_DEFAULT_DIR ")",
+     SETS(TEXT, dir)},
+    {"secure", NULL, "fail unless the connection uses TLS", SETS(SWITCH, secure)},
+    {"certs", "C", "use TLS with these certificates (default: DIR/certs, or $CAIRN_CERTS)",
+     SETS(PATH, certs)},
+    {"user", "NAME", "log in with this user's certificate, or else $CAIRN_PASSWORD",
+     SETS(TEXT, user)},
+    {"help", NULL, NULL, SETS(SWITCH, help)},
+};
+
+/* Abbreviations that a release accepted and that would otherwise be ambiguous. */
+static const char *const abbreviations[][2] = {
+    {"c", "command"}, {"d", "dir"}, {"f", "force"}, {"fo", "force"}, {"n", "nodes"}};
+
+/* The same for flags that are passed on to the nodes. */
+static const char *const node_abbreviations[][2] = {{"e", "engine"},
+                                                    {"lo", "log-level"},
+                                                    {"log", "log-level"},
+                                                    {"log-", "log-level"},
+                                                    {"re", "retention"},
+                                                    {"s", "sql-memory"},
+                                                    {"ra", "range-size"},
+                                                    {"ran", "range-size"},
+                                                    {"rang", "range-size"},
+                                                    {"range", "range-size"},
+                                                    {"range-", "range-size"},
+                                                    {"m", "max-feature-level"},
+                                                    {"ma", "max-feature-level"},
+                                                    {"max", "max-feature-level"},
+                                                    {"max-", "max-feature-level"}};
+
+int cli_usage_error(const char *format, ...) {
+    va_list args;
+    va_start(args, format);
+    (void)fputs("cairn: ", stderr);
+    (void)vfprintf(stderr, format, args);
+    (void)fputs("\ncairn: see cairn help\n", stderr);
+    va_end(args);
+    return 2;
+}
+
+/* ---- parsing --------------------------------------------------------------------------------- */
+
+/* getopt returns a flag's index in the table, which must differ from its other results. */
+static_assert(ARRAY_LEN(flags) <= '?', "too many flags");
+
+static int index_of(const char *name) {
+    int i = 0;
+    while (strcmp(flags[i].name, name) != 0)
+        i++;
+    return i;
+}
+
+static struct option option_of(const char *spelling, const char *name) {
+    int i = index_of(name);
+    return (struct option){spelling, flags[i].value ? required_argument : no_argument, NULL, i};
+}
+
+/* Writes the options for getopt to an array, which must be zeroed. */
+static void list_options(struct option *next) {
+    *next++ = (struct option){"version", no_argument, NULL, 'V'};
+    for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+        *next++ = option_of(flags[i].name, flags[i].name);
+    for (size_t i = 0; i < ARRAY_LEN(abbreviations); i++)
+        *next++ = option_of(abbreviations[i][0], abbreviations[i][1]);
+    for (size_t i = 0; i < ARRAY_LEN(node_abbreviations); i++)
+        *next++ = cairnd_flag_option(node_abbreviations[i][0], node_abbreviations[i][1]);
+    for (const struct cairnd_flag *flag = cairnd_flag_table; flag->name != NULL; flag++) {
+        assert(flag - cairnd_flag_table < CLI_NODE_FLAGS_MAX);
+        if (flag->forwarded) *next++ = cairnd_flag_option(flag->name, flag->name);
+    }
+}
+
+/* 0, or the exit status. */
+static int pass_on(const char *name, const char *value, struct cli_options *options) {
+    char text[sizeof(options->node_flags.items[0])];
+    int len = snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
+    if ((size_t)len >= sizeof(text))
+        return cli_usage_error("--%s is too long: at most 127 bytes, including its name", name);
+    cli_set_node_flag(&options->node_flags, text);
+    return 0;
+}
+
+static int set_number(const struct flag *flag, const char *text, void *field) {
+    unsigned long value = 0;
+    bool takes_zero = flag->kind == GATEWAYS;
+    if (!(takes_zero && strcmp(text, "0") == 0) && !cli_parse_number(text, flag->max, &value))
+        return cli_usage_error("--%s=%s: expected %d to %lu", flag->name, text, takes_zero ? 0 : 1,
+                               flag->max);
+    if (flag->kind == PORT)
+        *(uint16_t *)field = (uint16_t)value;
+    else if (flag->kind == REVISION)
+        *(int64_t *)field = (int64_t)value;
+    else
+        *(unsigned *)field = (unsigned)value;
+    return 0;
+}
+
+static int set(const struct flag *flag, char *text, struct cli_options *options) {
+    void *field = (char *)options + flag->offset;
+    switch (flag->kind) {
+    case SWITCH:
+        *(bool *)field = true;
+        return 0;
+    case TEXT:
+    case PATH:
+        if (flag->kind == PATH && *text == '\0')
+            return cli_usage_error("--%s needs a directory", flag->name);
+        *(const char **)field = text;
+        return 0;
+    case HOST:
+        options->host = cli_is_host_list(text) ? text : address_canonicalize(text);
+        return 0;
+    case SQL:
+        if (options->sql_count == CLI_SQL_MAX)
+            return cli_usage_error("-c is given more than %d times", CLI_SQL_MAX);
+        options->sql[options->sql_count++] = text;
+        return 0;
+    case TTL:
+        if (ttl_parse(slice_of_string(text), field)) return 0;
+        return cli_usage_error("--ttl=%s: expected a time such as 30s, 5m, 2h or 7d", text);
+    default:
+        options->has_gateways |= flag->kind == GATEWAYS;
+        return set_number(flag, text, field);
+    }
+}
+
+int cli_flags_parse(int argc, char **argv, struct cli_options *options, uint64_t *given) {
+    struct option all[ARRAY_LEN(flags) + ARRAY_LEN(abbreviations) + ARRAY_LEN(node_abbreviations) +
+                      CLI_NODE_FLAGS_MAX + 2] = {0};
+    list_options(all);
+    int code, status = 0;
+    while (status == 0 && (code = getopt_long(argc, argv, "c:p:h:", all, NULL)) != -1) {
+        if (code == 'c') code = index_of("command");
+        if (code == 'p') code = index_of("port");
+        if (code == 'h') code = index_of("host");
+        if (code == 'V') {
+            puts("cairn " CAIRN_VERSION);
+            exit(0);
+        } else if (code == '?') { /* getopt has said what is wrong */
+            (void)fputs("cairn: see cairn help\n", stderr);
+            status = 2;
+        } else if (code >= CAIRND_FLAG_FIRST_CODE) {
+            status =
+                pass_on(cairnd_flag_table[code - CAIRND_FLAG_FIRST_CODE].name, optarg, options);
+        } else {
+            *given |= UINT64_C(1) << code;
+            status = set(&flags[code], optarg, options);
+        }
+    }
+    return status;
+}
+
+/* ---- the flags of a command ------------------------------------------------------------------ */
+
+static bool lists(const char *names, const struct flag *flag) {
+    char word[32];
+    (void)snprintf(word, sizeof(word), " %s ", flag->name);
+    return names != NULL && strstr(names, word) != NULL;
+}
+
+/* NULL if the command does not take the flag. */
+static const char *help_of(const struct cli_command *command, const struct flag *flag) {
+    for (size_t i = 0; i < ARRAY_LEN(command->own_flags) && command->own_flags[i].name; i++)
+        if (strcmp(command->own_flags[i].name, flag->name) == 0) return command->own_flags[i].help;
+    return lists(command->flags, flag) ? flag->help : NULL;
+}
+
+static void print_flags(FILE *file, const struct cli_command *command, bool only_selecting) {
+    for (const struct flag *flag = flags; flag < flags + ARRAY_LEN(flags); flag++) {
+        char text[32];
+        if (!help_of(command, flag) || (only_selecting && !flag->selects)) continue;
+        (void)snprintf(text, sizeof(text), "--%s%s%s", flag->name, flag->value ? "=" : "",
+                       flag->value ? flag->value : "");
+        (void)fprintf(file, "  %-16s %s\n", text, help_of(command, flag));
+    }
+}
+
+static void print_node_flags(void) {
+    enum { WIDTH = 88 };
+    printf("\nPassed on to the nodes (see cairnd --help):");
+    size_t column = WIDTH;
+    for (const struct cairnd_flag *flag = cairnd_flag_table; flag->name != NULL; flag++) {
+        if (!flag->forwarded) continue;
+        char text[WIDTH];
+        size_t len = (size_t)snprintf(text, sizeof(text), "  --%s%s%s", flag->name,
+                                      flag->value ? "=" : "", flag->value ? flag->value : "");
+        column = column + len > WIDTH ? len : column + len;
+        printf("%s%s", column == len ? "\n" : "", text);
+    }
+    putchar('\n');
+}
+
+void cli_flags_print_help(const struct cli_command *command) {
+    print_flags(stdout, command, false);
+    if (command->target == CLI_ANY_OF_NODES)
+        puts("  --host=A,B:P     fail over among these nodes; the default port is that of --port");
+    if (command->starts_nodes) print_node_flags();
+}
+
+int cli_flags_check(const struct cli_command *command, const struct cli_options *options,
+                    uint64_t given) {
+    bool refused = false;
+    char name[32];
+    (void)snprintf(name, sizeof(name), "%s%s%s", command->name, command->action ? " " : "",
+                   command->action ? command->action : "");
+    for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
+        const struct flag *flag = &flags[i];
+        if (!(given >> i & 1) || help_of(command, flag)) continue;
+        if (flag->selects || lists(command->refuses, flag)) {
+            (void)fprintf(stderr, "cairn: %s does not take --%s\n", name, flag->name);
+            refused = true;
+        } else {
+            (void)fprintf(stderr, "cairn: warning: %s ignores --%s\n", name, flag->name);
+        }
+    }
+    if (refused) {
+        print_flags(stderr, command, true);
+        if (command->instead) (void)fprintf(stderr, "  %s\n", command->instead);
+        (void)fprintf(stderr, "cairn: see cairn %s --help\n", name);
+        return 2;
+    }
+    for (size_t i = 0; !command->starts_nodes && i < options->node_flags.count; i++)
+        (void)fprintf(stderr, "cairn: warning: %s ignores %s\n", name,
+                      options->node_flags.items[i]);
+    if (cli_is_host_list(options->host) && command->target != CLI_ANY_OF_NODES)
+        return cli_usage_error("%s takes a single --host", name);
+    return 0;
+}
