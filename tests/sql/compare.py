@@ -24,6 +24,7 @@ from generators.random_switches import SWITCHES
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
 LAST_RELEASE = "9714d723"
+CONFIRMATIONS = 3
 
 
 class Comparison:
@@ -78,8 +79,9 @@ class Comparison:
 
     def compare(self, title, role, step, order):
         answers, works = zip(*self.on_all(Server.measure, role, step))
-        if works[0] and any(growth(works[0], work) for work in works[1:] if work):
-            # Background tasks only add to the counters, so the lesser of two counts is the better one.
+        for _ in range(CONFIRMATIONS):  # background tasks only add to the counters, so the least count is the best
+            if not works[0] or not any(growth(works[0], work) for work in works[1:] if work):
+                break
             _, again = zip(*self.on_all(Server.measure, role, step))
             works = [least(pair) if all(pair) else pair[0] for pair in zip(works, again)]
         for release, answer, work in zip(self.releases, answers[1:], works[1:]):

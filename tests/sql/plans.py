@@ -64,5 +64,5 @@ class Plans:
         return None
 
 
-SAMPLE = range(1, 3)
+SAMPLE = range(1, 4)
 main(Plans, sample=SAMPLE)

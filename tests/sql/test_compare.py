@@ -9,7 +9,7 @@ from cairntest.check import equal, main, test, within
 from cairntest.processes import CAIRND, run_program
 from comparison import accepted, workloads
 from comparison.server import ORDINARY, Server
-from comparison.work import FLOOR, Work, growth, rows_in
+from comparison.work import FLOOR, Work, growth, rows_in, with_whole_lists
 
 TABLES = """CREATE TABLE t (id int PRIMARY KEY, n int, s text);
     INSERT INTO t SELECT i, i, 'a' FROM generate_series(1, 6000) i;
@@ -66,6 +66,11 @@ def rows_count_loops_filters_and_pushed_down_scans():
     sizes = {("t x", "(x.id > 7)"): 100}
     equal(6 + 30 + 500, rows_in(plan, lambda *scan: sizes[scan]))
     equal(8000, rows_in(["Hash Join (actual rows=4000 loops=2)", *plan], lambda *scan: sizes[scan]))
+
+
+@test
+def an_abbreviated_list_is_completed_from_the_statement():
+    equal("(a IN (1, 2, 3, 4))", with_whole_lists("(a IN (1, 2, ... 2 more))", "b IN (1, 5) AND a IN (1, 2, 3, 4)"))
 
 
 @test

@@ -6,7 +6,7 @@ import time
 
 from answers import Failure, ask
 from cairntest import pgwire, processes
-from comparison.work import Work, rows_in
+from comparison.work import Work, rows_in, with_whole_lists
 from comparison.workloads import QUERY, WRITE
 
 ADMIN, ORDINARY = ROLES = ("cairn", "ordinary")
@@ -135,4 +135,5 @@ class Server:
         idle_bytes = round(self.idle_bytes_per_s * (time.monotonic() - start))
         if answer.sqlstate or plan is None:
             return answer, None
+        plan = [with_whole_lists(line, "; ".join(step)) for line in plan]
         return answer, work._replace(rows=rows_in(plan, self.count_rows), bytes=max(work.bytes - idle_bytes, 0))

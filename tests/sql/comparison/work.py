@@ -30,6 +30,14 @@ def least(works):
     return Work(*(min(counts) for counts in zip(*works)))
 
 
+def with_whole_lists(line, statement):
+    """EXPLAIN abbreviates a long IN list. The rest is taken from the statement, if that spells it the same way."""
+    def whole(abbreviated):
+        found = re.search(re.escape(abbreviated[1]) + r"[^()]*\)", statement)
+        return found[0] if found else abbreviated[0]
+    return re.sub(r"(\([^()]*, )\.\.\. \d+ more\)", whole, line)
+
+
 def rows_in(plan, count_rows):
     """The rows that the scans in the lines of EXPLAIN ANALYZE read, or those of the busiest operator if it has more.
     The ranges report no counts, so a pushed-down scan counts as `count_rows(table, bounds)` in each loop."""

@@ -130,7 +130,7 @@ class Skewed(Generator):
 
     def object_name(self):
         """Printing a reg* value needs the catalog."""
-        form = self.pick(["{}::text", "{}::varchar", "format('%s', {})", "concat({}, '')", "ARRAY[{}]::text",
+        form = self.pick(["{}::text", "{}::varchar", "format('%s', {})", "concat({}, '')", "({} || ''::text)",
                           "to_jsonb({})::text"])
         name = form.format(self.pick(["source", "kind"]))
         rows = f"FROM v WHERE {self.tenants()}"
