@@ -60,6 +60,13 @@ def a_correlated_extreme_reads_its_table_a_few_times_at_most():
 
 
 @test
+def a_hash_key_that_fails_leaves_the_other_keys_in_use():
+    with shop() as sql:
+        expect(sql, "SELECT sum((SELECT count(*) FROM sale WHERE customer = c.id AND 1 / customer = c.id)) "
+               "FROM customer c WHERE id BETWEEN 1 AND 20", "30", Hash=3 * SALES)
+
+
+@test
 def lookups_compute_no_group_twice():
     with shop() as sql:
         sql.run("CREATE TABLE item (customer int, id int, PRIMARY KEY (customer, id));"
@@ -80,6 +87,8 @@ def a_page_is_not_abandoned_for_a_plan_with_more_lookups():
         for joined in lateral, "sale other ON other.customer = s.id":
             query = f"SELECT s.id FROM sale s LEFT JOIN {joined} WHERE s.region = 0 ORDER BY s.id DESC LIMIT 1 OFFSET 29"
             expect(sql, query, "11420", Join=60)
+        expect(sql, f"SELECT s.customer FROM sale s LEFT JOIN {lateral} WHERE s.region + 0 < 5 "
+               "ORDER BY s.customer DESC LIMIT 1 OFFSET 299", "360", Join=400)
 
 
 @test

@@ -121,6 +121,9 @@ static enum sql_type element_or_self(enum sql_type type) {
 /* Does it convert between an OID, such as a regclass, and the object's name? */
 static bool needs_catalog(const struct sql_expr *expr) {
     if (expr->kind != SQL_EXPR_CAST && expr->kind != SQL_EXPR_CALL) return false;
+    if (expr->kind == SQL_EXPR_CAST && sql_type_is_array(expr->args[0]->type) &&
+        !sql_type_is_array(expr->type))
+        return false; /* the text of an array has the numbers */
     enum sql_type to = element_or_self(expr->type);
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         enum sql_type from = element_or_self(expr->args[i]->type);

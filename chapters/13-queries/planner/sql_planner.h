@@ -26,7 +26,7 @@ enum status sql_plan_statement(struct arena *arena, const struct bound_statement
 double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows);
 /* What one more key costs the side of a join that is looked up in batches; 0 without statistics. */
 double sql_plan_key_cost(const struct sql_plan *lookup);
-/* The estimated share of its rows that the filter of a primary key scan keeps. */
+/* The estimated share of its rows that a scan's filter keeps; too low for a secondary index. */
 double sql_plan_kept_share(const struct sql_plan *scan);
 /* Does only an estimate tell how many entries lie within the scan's bounds? */
 bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan);

@@ -296,12 +296,17 @@ static double page_share(const struct planner *planner, const struct page *page)
            (reads_whole_run ? 1 / page_groups(planner, page) : 0);
 }
 
-/* What the scans of a plan cost even if their bounds turn out to hold nothing. */
+/* What the scans of a plan cost even if their bounds turn out to hold nothing. A query for each
+ * row dwarfs the scan, so a share of its estimate counts too. */
 static double assured_cost(const struct sql_plan *plan) {
     if (!plan) return 0;
     if (plan->kind == SQL_PLAN_SHARED) return plan->cost;
-    if (plan->kind == SQL_PLAN_APPLY || plan->kind == SQL_PLAN_CHOICE)
-        return assured_cost(plan->left);
+    if (plan->kind == SQL_PLAN_CHOICE) return assured_cost(plan->left);
+    if (plan->kind == SQL_PLAN_APPLY) {
+        double left = assured_cost(plan->left),
+               known = smaller(1, left / at_least_one(plan->left->cost));
+        return left + known * FALLBACK_SHARE * (plan->cost - plan->left->cost);
+    }
     if (plan->kind != SQL_PLAN_SCAN) return assured_cost(plan->left) + assured_cost(plan->right);
     if (plan->scan.lookup) return FETCH_COST;
     return sql_plan_size_is_unknown(&plan->scan) ? 2 * FETCH_COST : plan->cost;

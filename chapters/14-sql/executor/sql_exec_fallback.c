@@ -55,15 +55,15 @@ static void charge_scans(struct sql_node *node, struct sql_node *fallback) {
         charge_scans(node->right, fallback);
 }
 
-/* `lookup_cost`: what each row of the plan costs in the joins above. It counts only for scans that
- * lose no rows on their way there. The right side of an APPLY has no values for its bounds yet. */
+/* `lookup_cost`: what each row of the plan costs in the joins above, up to the first operator that
+ * may drop it. The right side of an APPLY has no values for its bounds yet. */
 static void find_scans(struct arena *arena, const struct sql_plan *plan, double lookup_cost,
                        struct counter *counter) {
     if (!plan) return;
     if (plan->kind == SQL_PLAN_SCAN && sql_plan_size_is_unknown(&plan->scan)) {
         ARENA_GROW(arena, counter->scans, counter->scan_count);
         counter->scans[counter->scan_count++] =
-            (struct counted_scan){&plan->scan, plan->scan.filter ? 0 : lookup_cost};
+            (struct counted_scan){&plan->scan, lookup_cost * sql_plan_kept_share(plan)};
     } else if (plan->kind == SQL_PLAN_APPLY) {
         double later = plan->join.kind == SQL_JOIN_LEFT ? lookup_cost : 0;
         find_scans(arena, plan->left, later + fmin(plan->right->cost, 1 /* request */), counter);

@@ -51,7 +51,7 @@ static double rows_per_request(const struct sql_plan_scan *scan, const struct sq
     return requests > 0 ? total / requests : 0;
 }
 
-/* Each span receives the broadcast again, so that must be smaller than the rows that it saves. */
+/* Each span receives the broadcast again, so that must not far exceed the rows that it saves. */
 static struct sql_broadcast_room broadcast_room(struct sql_node *node) {
     enum { FREE_ROWS = 32, ROW_BYTES = 32 };
     const struct gather_state *state = node->state;
@@ -63,7 +63,7 @@ static struct sql_broadcast_room broadcast_room(struct sql_node *node) {
         if (!isfinite(rows)) rows = plan->rows / (double)state->span_count;
     }
     return (struct sql_broadcast_room){
-        (size_t)fmin(SQL_BROADCAST_ROWS_MAX, FREE_ROWS + rows),
+        (size_t)fmin(SQL_BROADCAST_ROWS_MAX, FREE_ROWS + 2 * rows),
         (size_t)fmin(SQL_BROADCAST_BYTES_MAX, ROW_BYTES * (FREE_ROWS + rows))};
 }
 

@@ -31,9 +31,9 @@ struct sql_shared_state {
 struct reader_state {
     struct sql_shared_state *shared;
     uint32_t next; /* row of the store */
-    bool unhashed; /* computing a key has failed */
 
     /* with keys; what grows is in the node's memory */
+    uint32_t key_count; /* fewer than planned once a key has failed */
     struct sql_expr_state **columns, **values;
     const struct sql_column **keys;
     struct sql_row_index index;
@@ -81,6 +81,7 @@ static enum status reader_init(struct sql_node *node, struct sql_error *error) {
     struct reader_state *state = ARENA_NEW(&node->exec->arena, struct reader_state);
     const struct sql_shared_keys *keys = &node->plan->shared.keys;
     node->state = state;
+    state->key_count = keys->count;
     state->columns = sql_exec_exprs(node->exec, keys->columns, keys->count);
     state->values = sql_exec_exprs(node->exec, keys->values, keys->count);
     state->keys = ARENA_ARRAY(&node->exec->arena, const struct sql_column *, keys->count + 1);
@@ -146,14 +147,14 @@ static enum status compute_keys(struct sql_node *node, struct sql_expr_state **e
                                 const struct sql_batch *rows, struct sql_error *error) {
     struct reader_state *state = node->state;
     arena_reset(&node->scratch);
-    for (uint32_t k = 0; k < node->plan->shared.keys.count; k++)
+    for (uint32_t k = 0; k < state->key_count; k++)
         TRY(sql_expr_eval(exprs[k], &node->context, rows, &state->keys[k], error));
     return STATUS_OK;
 }
 
 static uint64_t hash_keys(const struct sql_node *node, uint32_t row) {
     const struct reader_state *state = node->state;
-    uint32_t count = node->plan->shared.keys.count;
+    uint32_t count = state->key_count;
     for (uint32_t k = 0; k < count; k++)
         if (sql_column_is_null(state->keys[k], row)) return NULL_HASH;
     uint64_t hash = sql_row_hash(state->keys, count, row);
@@ -203,6 +204,21 @@ static bool is_sql_error(enum status status) {
     return status == STATUS_INVALID || status == STATUS_UNSUPPORTED;
 }
 
+/* Later runs hash only the keys that are columns; after a second failure, none. */
+static void drop_computed_keys(struct sql_node *node) {
+    struct reader_state *state = node->state;
+    const struct sql_shared_keys *keys = &node->plan->shared.keys;
+    uint32_t kept = 0;
+    for (uint32_t k = 0; state->key_count == keys->count && k < keys->count; k++) {
+        if (sql_expr_strip_widening(keys->columns[k])->kind != SQL_EXPR_COLUMN) continue;
+        state->columns[kept] = state->columns[k];
+        state->values[kept++] = state->values[k];
+    }
+    state->key_count = kept < keys->count ? kept : 0;
+    arena_reset(&node->memory);
+    sql_row_index_init(&state->index, &node->memory);
+}
+
 /* Goes past the kept rows, and notes which of them are to be given. A key may fail for a row that
  * other conditions drop. The reader then yields all rows, and leaves the error to its filter. */
 static enum status find_chains(struct sql_node *node, struct sql_error *error) {
@@ -216,7 +232,7 @@ static enum status find_chains(struct sql_node *node, struct sql_error *error) {
         }
         status = link_chunk(node, error);
     }
-    state->unhashed = status != STATUS_OK;
+    if (status != STATUS_OK) drop_computed_keys(node);
     if (status == STATUS_OK) status = compute_keys(node, state->values, NULL, error);
     if (status != STATUS_OK) {
         if (!is_sql_error(status)) return status;
@@ -251,8 +267,8 @@ static enum status reader_next(struct sql_node *node, struct sql_batch **out,
     struct sql_shared_state *shared = state->shared;
     bool last = node->plan->shared.last_rows;
     *out = NULL;
-    if (node->plan->shared.keys.count > 0 && state->next == 0 && !state->unhashed &&
-        !shared->uncached && shared->store.row_count > 0)
+    if (state->key_count > 0 && state->next == 0 && !shared->uncached &&
+        shared->store.row_count > 0)
         TRY(find_chains(node, error));
     if (shared->uncached) return sql_exec_pull(node, shared->first, out, error);
     for (size_t i = 0; i < ARRAY_LEN(state->chains) && !*out; i++)

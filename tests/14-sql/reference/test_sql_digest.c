@@ -216,7 +216,7 @@ TEST("4", 0, a_join_that_would_mislead_the_executor_is_refused) {
     for (int fault = SOUND; fault < CASES; fault++) {
         struct sql_plan *plan = some_join(&f);
         if (fault == KEY_OF_OTHER_SIDE) plan->join.left_keys[0] = hand_column(&f, 1, SQL_INT4);
-        if (fault == KEYS_OF_TWO_TYPES) plan->join.right_keys[0] = hand_integer(&f, SQL_INT8, 1);
+        if (fault == KEYS_OF_TWO_TYPES) plan->join.right_keys[0] = hand_integer(&f, SQL_DATE, 1);
         if (fault == FULL) plan->join.kind = SQL_JOIN_FULL;
         if (fault == NO_BOOLEAN) plan->join.condition = plan->join.left_keys[0];
         if (fault == NO_KEY) plan->join.key_count = 0;
