@@ -19,7 +19,8 @@ CASCADE = """CREATE ROLE keeper; CREATE ROLE team; CREATE USER clerk IN ROLE tea
     CREATE SCHEMA logs AUTHORIZATION keeper; CREATE SCHEMA decoy AUTHORIZATION keeper;
     GRANT ALL ON SCHEMA public, shop, decoy TO PUBLIC; ALTER DATABASE cairn SET search_path = logs;
     SET ROLE keeper;
-    CREATE TABLE shop.orders (id int PRIMARY KEY); CREATE TABLE shop.item (id int REFERENCES shop.orders ON DELETE CASCADE);
+    CREATE TABLE shop.orders (id int PRIMARY KEY);
+    CREATE TABLE shop.item (id int REFERENCES shop.orders ON DELETE CASCADE);
     INSERT INTO shop.orders VALUES (1); INSERT INTO shop.item VALUES (1);
     CREATE TABLE seen (what text); GRANT ALL ON shop.orders, shop.item, seen TO PUBLIC;
     CREATE TABLE shop.a AS SELECT 'shop'; CREATE TABLE code.b AS SELECT 'code'; CREATE TABLE logs.c AS SELECT 'logs';
@@ -52,7 +53,8 @@ def a_cascade_resolves_no_name_by_the_callers_choice():
             for when in ("BEFORE", "AFTER"):
                 for clause, first, value, expected in cases:
                     admin.run(TRIGGER.format(when=when, clause=clause, first=first, value=value))
-                    equal(expected, answer(clerk, "BEGIN; DELETE FROM shop.orders; TABLE public.seen"), f"{when} {value}")
+                    seen = answer(clerk, "BEGIN; DELETE FROM shop.orders; TABLE public.seen")
+                    equal(expected, seen, f"{when} {value}")
                     equal("decoy", answer(clerk, "ROLLBACK; SHOW search_path"))
             # The function's plan is cached, and its path is the same in both cases.
             for table, expected in [("item", "temporary"), ("orders", "decoy")] * 2:

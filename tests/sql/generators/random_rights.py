@@ -15,7 +15,8 @@ GRANT REFERENCES ON shelf TO guest;
 CREATE SEQUENCE alarm; CREATE SEQUENCE leak; GRANT ALL ON alarm, leak TO PUBLIC;
 GRANT CREATE ON SCHEMA public TO guest;
 CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders TABLE shelf; GRANT ALL ON orders TO guest;
-CREATE TABLE vault.item (id int REFERENCES orders ON DELETE CASCADE ON UPDATE CASCADE); INSERT INTO vault.item TABLE shelf;
+CREATE TABLE vault.item (id int REFERENCES orders ON DELETE CASCADE ON UPDATE CASCADE);
+INSERT INTO vault.item TABLE shelf;
 CREATE TABLE audit (id int);
 CREATE FUNCTION vault.stamp() RETURNS int RETURN 1;
 CREATE SCHEMA shop; GRANT USAGE ON SCHEMA shop TO guest;
@@ -135,7 +136,8 @@ GUARDED = [("shop.export", "TABLE shop.export"), ("shop.summary", "TABLE shop.su
 MASKS = [
     ["TRUNCATE shop.export"],
     ["CREATE OR REPLACE VIEW shop.summary AS SELECT 0 AS amount",
-     "CREATE OR REPLACE VIEW shop.summary AS SELECT id AS amount FROM shop.export; ALTER TABLE shop.export DROP amount"],
+     "CREATE OR REPLACE VIEW shop.summary AS SELECT id AS amount FROM shop.export; "
+     "ALTER TABLE shop.export DROP amount"],
     ["CREATE OR REPLACE FUNCTION shop.total() RETURNS int SECURITY DEFINER RETURN 0"],
 ]
 # What is granted in advance, and what completes the guest's access.
