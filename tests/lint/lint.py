@@ -29,7 +29,7 @@ import sample
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
-MANUAL_WORDS_MAX = 48000  # without the generated tables
+MANUAL_WORDS_MAX = 48000  # without the generated tables and the pages on earlier releases, which grow with each
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
 LONG_FILES = {"log_store.c": 735, "sql_binder_expr.c": 723, "sql_ast.h": 856,
               "test_raft_extensions.c": 701, "test_raft_figure2.c": 721, "test_txn_prepare.c": 712,
@@ -408,7 +408,8 @@ def check_interfaces():
 
 def check_sizes():
     generated = re.compile(r"<!-- table: .*?<!-- end -->", re.S)
-    words = sum(len(generated.sub("", read(page)).split()) for page in glob.glob("final/docs/*.md"))
+    pages = set(glob.glob("final/docs/*.md")) - {"final/docs/feature-levels.md", "final/docs/upgrade-checklists.md"}
+    words = sum(len(generated.sub("", read(page)).split()) for page in pages)
     if words > MANUAL_WORDS_MAX:
         error("final/docs", 1, f"the manual has {words} words; at most {MANUAL_WORDS_MAX}")
     for path in LOOKED_AT:
