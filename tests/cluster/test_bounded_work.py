@@ -28,7 +28,7 @@ def answer(sql, query):
 
 
 def expect(sql, query, rows, **most):
-    """Checks the answer, and the most rows that the gateway's operators with each word in their name yield or drop."""
+    """Checks the answer, and the rows that the gateway's operators with each word in their name yield or drop."""
     equal(answer(sql, query), rows)
     plan = explain(sql, query)
     for word, limit in most.items():
@@ -83,9 +83,9 @@ def a_page_is_not_abandoned_for_a_plan_with_more_lookups():
     with shop() as sql:
         sql.run("CREATE INDEX ON sale (region, id); CREATE INDEX ON sale (customer)")
         sql.query("ANALYZE")
-        lateral = "LATERAL (SELECT region FROM sale other WHERE customer = s.customer ORDER BY id DESC LIMIT 1) o ON true"
+        lateral = "LATERAL (SELECT region FROM sale WHERE customer = s.customer ORDER BY id DESC LIMIT 1) o ON true"
         for joined in lateral, "sale other ON other.customer = s.id":
-            query = f"SELECT s.id FROM sale s LEFT JOIN {joined} WHERE s.region = 0 ORDER BY s.id DESC LIMIT 1 OFFSET 29"
+            query = f"SELECT s.id FROM sale s LEFT JOIN {joined} WHERE s.region = 0 ORDER BY 1 DESC LIMIT 1 OFFSET 29"
             expect(sql, query, "11420", Join=60)
         expect(sql, f"SELECT s.customer FROM sale s LEFT JOIN {lateral} WHERE s.region + 0 < 5 "
                "ORDER BY s.customer DESC LIMIT 1 OFFSET 299", "360", Join=400)
@@ -103,8 +103,8 @@ def a_broadcast_is_not_sent_to_many_spans_that_are_smaller():
 @test
 def filters_stay_at_the_ranges():
     with shop() as sql:
-        expect(sql, "SELECT count(*) FROM sale WHERE region = 3 AND customer NOT IN (SELECT region FROM customer WHERE id < 9)",
-               "570", sale=0, Join=0)
+        expect(sql, "SELECT count(*) FROM sale WHERE region = 3 "
+               "AND customer NOT IN (SELECT region FROM customer WHERE id < 9)", "570", sale=0, Join=0)
         expect(sql, "SELECT count(*) FROM sale WHERE region = ANY ('{3}'::bigint[])", "600", sale=0)
         too_wide = ", ".join("s.id" + " + 0" * 12 for _ in range(90))
         plan = expect(sql, f"SELECT min(least({too_wide})) FROM sale s JOIN customer c ON c.id + 0 = customer "
@@ -117,9 +117,12 @@ def a_pushed_down_subquery_runs_only_if_a_row_needs_it():
     with shop() as sql:
         costly = "(SELECT count(DISTINCT id) FROM customer)"
         expect(sql, f"SELECT count(*) FROM sale WHERE region >= 0 OR id = {costly}", "12000", sale=0, customer=0)
-        expect(sql, f"SELECT count(*) FROM sale WHERE region >= (SELECT 0) OR id = {costly}", "12000", sale=0, customer=0)
-        expect(sql, f"SELECT count(*) FROM sale WHERE id < 11000 OR id = 23 * {costly}", "11000", sale=0, customer=500)
-        expect(sql, f"SELECT id FROM sale WHERE -id = -1 OR (-id < -11000 AND -id = -23 * {costly})", "1 11500", sale=0)
+        expect(sql, f"SELECT count(*) FROM sale WHERE region >= (SELECT 0) OR id = {costly}",
+               "12000", sale=0, customer=0)
+        expect(sql, f"SELECT count(*) FROM sale WHERE id < 11000 OR id = 23 * {costly}",
+               "11000", sale=0, customer=500)
+        expect(sql, f"SELECT id FROM sale WHERE -id = -1 OR (-id < -11000 AND -id = -23 * {costly})",
+               "1 11500", sale=0)
 
 
 @test
@@ -127,9 +130,10 @@ def a_correlated_join_hashes_its_small_side_if_the_large_one_does_not_fit():
     with shop() as sql:
         sql.query("CREATE TABLE post AS SELECT id, id % 2 * id AS tag, repeat('x', 1000) AS title FROM sale")
         sql.query("ANALYZE post")
-        joins = [f"sum(length(title) + t), count(*) FROM unnest(ARRAY[c.id, 3, NULL]) t {kind} JOIN post p ON tag = t AND p.id > 2 * t - 3"
-                 for kind in ("", "LEFT", "RIGHT", "FULL")]
-        joins += [f"sum(t), count(*) FROM unnest(ARRAY[c.id, 3, 4]) t WHERE {kind} (SELECT FROM post WHERE tag = t AND title > t::text)"
+        joins = [f"sum(length(title) + t), count(*) FROM unnest(ARRAY[c.id, 3, NULL]) t "
+                 f"{kind} JOIN post p ON tag = t AND p.id > 2 * t - 3" for kind in ("", "LEFT", "RIGHT", "FULL")]
+        joins += [f"sum(t), count(*) FROM unnest(ARRAY[c.id, 3, 4]) t "
+                  f"WHERE {kind} (SELECT FROM post WHERE tag = t AND title > t::text)"
                   for kind in ("EXISTS", "NOT EXISTS")]
         queries = [f"SELECT * FROM customer c, LATERAL (SELECT {join}) j WHERE c.id < 2 ORDER BY 1" for join in joins]
         in_memory = [answer(sql, query) for query in queries]

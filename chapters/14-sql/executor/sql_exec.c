@@ -246,7 +246,6 @@ enum status sql_exec_pull(struct sql_node *node, struct sql_node *input, struct 
     arena_reset(&node->scratch);
     TRY(sql_stack_check(error));
     TRY(sql_exec_next_of(input, out, error));
-    if (*out) input->pulled_rows += sql_batch_rows(*out);
     if (*out && node->input_max > 0) *out = usable_part(node, *out);
     /* Counting rows underestimates wide ones, and inputs that work hard for few. */
     if (co_should_yield()) pace_give_way(arena_pace(&node->exec->arena), PACE_STEPS);

@@ -179,11 +179,10 @@ static enum status count_wanted(struct sql_node *node, struct sql_error *error) 
 
 static void renew_credit(struct sql_node *node) {
     struct fallback_state *state = node->state;
-    const struct sql_node *cache = sql_exec_cache_reader(node->right);
-    if (cache) {
-        state->credit +=
-            CACHED_ROW_CREDIT * (double)(cache->pulled_rows - state->credited_rows) - state->spent;
-        state->credited_rows = cache->pulled_rows;
+    uint64_t rows;
+    if (sql_exec_reads_cache(node->right, &rows)) {
+        state->credit += CACHED_ROW_CREDIT * (double)(rows - state->credited_rows) - state->spent;
+        state->credited_rows = rows;
     } else {
         state->credit = CREDIT * node->plan->fallback.assured;
         state->counter.next = 0;

@@ -42,7 +42,6 @@ struct sql_node {
     bool started;                    /* the measure has counted this loop */
     struct sql_row_stepper *stepper; /* NULL unless the execution is row by row */
     double *row_budget;              /* sql_exec_pause fails once it is spent; NULL: none */
-    uint64_t pulled_rows;            /* that sql_exec_pull has taken from it, in all runs */
 };
 
 struct sql_exec {
@@ -95,8 +94,8 @@ void sql_exec_prefix_want(struct sql_node *prefix, uint64_t rows);
 /* A new operator that yields the rows of this join, but hashes its left input. */
 enum status sql_exec_swap_join(const struct sql_node *join, struct sql_node **out,
                                struct sql_error *error) MUST_CHECK;
-/* sql_exec_shared.c: the reader of cached rows, if `node` now reads nothing else; or NULL. */
-const struct sql_node *sql_exec_cache_reader(const struct sql_node *node);
+/* sql_exec_shared.c: does `node` now read only cached rows? *rows: how many, in all of its runs. */
+bool sql_exec_reads_cache(const struct sql_node *node, uint64_t *rows);
 
 /* sql_exec_broadcast.c: reads the input of a BROADCAST that has not begun, and subtracts its rows
  * from the `room` of a program. *out is NULL if they do not fit. The node still yields all rows. */

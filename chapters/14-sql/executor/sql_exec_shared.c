@@ -30,7 +30,8 @@ struct sql_shared_state {
 
 struct reader_state {
     struct sql_shared_state *shared;
-    uint32_t next; /* row of the store */
+    uint32_t next;       /* row of the store */
+    uint64_t given_rows; /* in all runs */
 
     /* with keys; what grows is in the node's memory */
     uint32_t key_count; /* fewer than planned once a key has failed */
@@ -261,8 +262,8 @@ static struct sql_batch *follow_chain(struct sql_node *node, uint32_t *number) {
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
-static enum status reader_next(struct sql_node *node, struct sql_batch **out,
-                               struct sql_error *error) {
+static enum status read_rows(struct sql_node *node, struct sql_batch **out,
+                             struct sql_error *error) {
     struct reader_state *state = node->state;
     struct sql_shared_state *shared = state->shared;
     bool last = node->plan->shared.last_rows;
@@ -291,6 +292,13 @@ static enum status reader_next(struct sql_node *node, struct sql_batch **out,
     node->batch.selection = (struct sql_selection){rows, count};
     state->next += count;
     *out = &node->batch;
+    return STATUS_OK;
+}
+
+static enum status reader_next(struct sql_node *node, struct sql_batch **out,
+                               struct sql_error *error) {
+    TRY(read_rows(node, out, error));
+    if (*out) ((struct reader_state *)node->state)->given_rows += sql_batch_rows(*out);
     return STATUS_OK;
 }
 
@@ -395,11 +403,13 @@ static enum status alternative_next(struct sql_node *node, struct sql_batch **ou
     return sql_exec_pull(node, state->input, out, error);
 }
 
-const struct sql_node *sql_exec_cache_reader(const struct sql_node *node) {
-    if (node->plan->kind == SQL_PLAN_SHARED) return node->plan->shared.name ? NULL : node;
+bool sql_exec_reads_cache(const struct sql_node *node, uint64_t *rows) {
     if (node->plan->kind == SQL_PLAN_ALTERNATIVE)
-        return sql_exec_cache_reader(((struct alternative_state *)node->state)->input);
-    return node->left && !node->right ? sql_exec_cache_reader(node->left) : NULL;
+        return sql_exec_reads_cache(((struct alternative_state *)node->state)->input, rows);
+    if (node->plan->kind != SQL_PLAN_SHARED)
+        return node->left && !node->right && sql_exec_reads_cache(node->left, rows);
+    *rows = ((struct reader_state *)node->state)->given_rows;
+    return node->plan->shared.name == NULL;
 }
 
 static void alternative_rescan(struct sql_node *node) {
