@@ -36,6 +36,7 @@ challenge:
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files
+## learn | make lab CH=09 | design a whole module: creates its file, and later grades it (without CH: the list)
 ## learn | make hunt CH=01 | write a test that finds a planted bug (AFRESH=1: plant another)
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
@@ -43,7 +44,7 @@ challenge:
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
 ## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
-EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam
+EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam lab
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 

@@ -5,8 +5,8 @@
 # ---- the suites ----------------------------------------------------------------------------------
 
 # tests/NN-name; its reference/ has white-box suites, which are never graded, its model/ a protocol
-# as a game that is played to the end.
-SUITE_DIRS  := $(sort $(patsubst tests/%/,%,$(dir $(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/model/test_*.c))))
+# as a game that is played to the end. The suite in its lab/ needs instrumented code, so only `make lab` runs it.
+SUITE_DIRS  := $(sort $(patsubst tests/%/,%,$(dir $(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/model/test_*.c tests/*/lab/test_*.c))))
 SUITE_BINS := $(foreach t,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(wildcard tests/$(t)/test_*.c)))
 HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c tests/harness/property.c))
 
@@ -23,6 +23,7 @@ suite_libs    = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE
 # Those of the page's cluster also its runtime for protobufs, in place of the system's library; those
 # of Raft what makes their histories short; those of final/ the clients of a simulated cluster.
 suite_helpers = $(if $(filter live,$(1)),$(call object,final/live/browser/protobuf_c.c)) $(if $(filter final,$(1)),$(call object,$(wildcard tests/sim/sim_client.c))) \
+                $(if $(filter %/lab,$(1)),$(call object,tests/harness/lab_meter.c)) \
                 $(if $(filter 04-raft%,$(1)),$(call object,chapters/06-simulation/src/shrink.c)) $(call object,$(filter-out tests/harness/%.c $(wildcard tests/$(1)/test_*.c tests/$(1:/reference=)/test_*.c),$(sort $(wildcard tests/$(1)/*.c tests/$(1:/reference=)/*.c))))
 
 # The suites of a folder are linked into one program, all_suites. Each suite is a symbolic link to it, and the harness
@@ -40,7 +41,7 @@ $(foreach t,$(SUITE_DIRS),$(if $(strip $(foreach s,$(wildcard tests/$(t)/test_*.
   $(eval $(call suites,$(t),$(sort $(wildcard tests/$(t)/test_*.c)),$(HARNESS_OBJ) $(call suite_helpers,$(t)) $(call suite_objects,$(t)),$(call suite_libs,$(t))))))
 
 # Most tests run once, so optimizing them takes longer than it saves. The models search millions of states.
-$(call object,$(wildcard tests/*/test_*.c tests/*/reference/test_*.c)): OBJECT_FLAGS := $(if $(VARIANT),,-O0 $(if $(CLANG),,-Wno-format-truncation))
+$(call object,$(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/lab/test_*.c)): OBJECT_FLAGS := $(if $(VARIANT),,-O0 $(if $(CLANG),,-Wno-format-truncation))
 
 # ---- running them --------------------------------------------------------------------------------
 
@@ -102,7 +103,7 @@ soak: $(picked_suites) $(tested_programs)
 # The suites; of the scripts those that start nodes, which are instrumented too.
 asan tsan:
 	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-900000} CAIRN_SUITE_LIMIT=$${CAIRN_SUITE_LIMIT:-3600} \
-	$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons mutate"
+	$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install labs lessons mutate"
 
 ## test | make valgrind CH=02 | run a chapter's suites under valgrind
 # Suites only: slow by a factor of about thirty.
@@ -113,7 +114,7 @@ valgrind:
 ## test | make coverage | run the tests and report line coverage per folder
 coverage:
 	@find build/cov -name '*.gcda' -exec rm -f {} + 2>/dev/null; \
-	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons mutate"; status=$$?; \
+	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install labs lessons mutate"; status=$$?; \
 	python3 tests/lint/coverage.py build/cov && exit $$status
 
 ## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (SINCE=commit: only on those that have changed; LINT_TIDY=0: no clang-tidy)
@@ -122,7 +123,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-s
 	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
 ## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
-FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] exercises/warmup/given/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] chapters/*/extras/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
+FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] exercises/warmup/given/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] chapters/*/extras/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch] tests/*/lab/*.[ch] exercises/labs/stubs/*.c exercises/labs/alternates/*.c)
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))

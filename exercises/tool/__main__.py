@@ -1,5 +1,5 @@
 """What `make start`, `grade`, `hint`, `solution`, `progress`, `reset`, `update`, `debug`, `mutants`, `mutate`,
-`new-chapter`, `lessons`, `timeline`, `hunt` and `exam` call: python3 exercises/tool COMMAND [CH=01] [LESSON=2] [TEST=name] [APPLY=1]."""
+`new-chapter`, `lessons`, `timeline`, `hunt`, `lab` and `exam` call: python3 exercises/tool COMMAND [CH=01] [LESSON=2] [TEST=name] [APPLY=1]."""
 import os
 import sys
 
@@ -54,6 +54,9 @@ def main(arguments):
     if command == "timeline":
         film.timeline(given)
         return 0
+    if command == "lab":
+        import lab
+        return lab.main(given)
     if command == "exam" or command == "run" and given["MINE"] == "exam":
         import exam
         return exam.main(given) if command == "exam" else exam.cluster(given)

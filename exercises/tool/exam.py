@@ -124,6 +124,15 @@ def is_green(test):
     return test.passed
 
 
+def first_red(tests):
+    return next((test for test in tests if not is_green(test)), None)
+
+
+def why_red(test):
+    return [*grading.labelled("smallest input", [] if test.todo else test.input),
+            *grading.labelled("what happened", test.what_happened()), *grading.labelled("the test", [test.place])]
+
+
 def run_tests(part, sources):
     """How many there are, and the lines about the first that is red."""
     # Coroutines need all of a program checked, or none of it.
@@ -132,11 +141,9 @@ def run_tests(part, sources):
     for suite in part.suites:
         chapter = Chapter(os.path.dirname(suite).split("/")[0], names)
         tests = overlay.adopt(grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}"))
-        red = next((test for test in tests if not is_green(test)), None)
+        red = first_red(tests)
         if red:
-            return count, [f"gets through the simulator, but fails a test: {red.sentence}",
-                           *grading.labelled("smallest input", red.input),
-                           *grading.labelled("what happened", red.what_happened()), *grading.labelled("the test", [red.place]),
+            return count, [f"gets through the simulator, but fails a test: {red.sentence}", *why_red(red),
                            *film_of_cores(chapter, part, red), *grading.labelled("only this", [f"{red.program} {red.name}"]),
                            *grading.labelled("after an edit", [f"make exam PART={part.number}, which rebuilds that program"])]
         count += len(tests)
@@ -156,6 +163,21 @@ def mark_of(part):
     own = [*map(path_of, part.files), *sorted(glob.glob(f"{DESK.learner}/*.h"))]
     known = [*map(read, own), *(os.path.exists(path) and os.stat(path).st_mtime_ns for path in judges)]
     return f"{RESULTS}/passed/{part.number}-{hashlib.sha256(repr(known).encode()).hexdigest()[:16]}"
+
+
+def digest_of(part):
+    texts = [read(path) for path in map(path_of, part.files) if os.path.exists(path)]
+    return hashlib.sha256(repr(texts).encode()).hexdigest()
+
+
+def part_has_passed(number):
+    """For `make progress`. Unlike mark_of, this survives a rebuild."""
+    digest = learner.load_marks(DESK).get(f"part {number}")
+    return has_passed() or bool(digest) and digest == digest_of(paper.parts()[number - 1])
+
+
+def record(name, value):
+    learner.save_marks(DESK, {**learner.load_marks(DESK), name: value})
 
 
 def examine(part, seed=None):
@@ -268,7 +290,7 @@ def together(parts, seed, port, files):
     report("psql on three real nodes", ["a transfer between two ranges survived kill -9"])
     if files != learner.fingerprint(DESK):
         raise Trouble(EDITED)
-    learner.save_marks(DESK, {"passed": files})
+    record("passed", files)
     lines = [(part, sum(file.lines(read(path_of(file))) for file in part.files)) for part in parts]
     print(f"\nYou have passed.\n  your page      {exam_page.save(RESULTS, yours, reference, lines, said)}\n"
           "  your database  make run MINE=exam, and then psql -h 127.0.0.1 -p 9001")
@@ -298,6 +320,8 @@ def main(given):
         for part, (good, lines) in zip(picked, pool.map(lambda part: examine(part, seed), picked)):
             report(f"part {part.number}, {part.title}", lines)
             passed &= good
+            if seed is None:
+                record(f"part {part.number}", digest_of(part) if good else None)
     if passed and picked == parts:
         passed = together(parts, seed, port, files)
     return 0 if passed else 1

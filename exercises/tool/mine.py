@@ -2,6 +2,7 @@
 
 What takes part has passed: a chapter of which all steps passed as its files lie there; of any other the
 functions of the steps that passed, with the reference's in the place of the rest. An edit to a step's code voids its pass.
+A passed lab replaces the chapter's file of the same name.
 """
 import glob
 import os
@@ -16,6 +17,7 @@ import layout
 import learner
 import reachable
 from chapter import BUILD, WORK, Chapter, Trouble, read, source_of, with_holes, write
+from lab_files import LABS
 from overlay import Overlay, build, remembered
 
 ENGINES = ("mem", "lsm", "btree", "rocksdb")
@@ -27,11 +29,12 @@ class Share:
     def __init__(self, chapter):
         self.chapter, self.files = chapter, {}
         steps = learner.passed_steps(chapter)
-        self.holes = [hole for hole in chapter.holes if hole.step in steps]
+        replaced = [lab.file for lab in LABS if lab.chapter == chapter.name and lab.has_passed()]
+        self.holes = [hole for hole in chapter.holes if hole.step in steps and hole.file not in replaced]
         if not steps:
             self.words = f"the reference's: {why_none(chapter)}; make grade CH={chapter.number}"
             return
-        self.files = learner.sources_of(chapter)
+        self.files = {name: path for name, path in learner.sources_of(chapter).items() if name not in replaced}
         rest = [step for step in chapter.steps if step not in steps]
         if rest:
             self.fill_in(rest)
@@ -42,6 +45,8 @@ class Share:
         """Names the holes that the program runs, and counts the others."""
         steps, rest, unused = self.steps, self.rest, len(self.holes) - len(running)
         own = " ".join(hole.function for hole in running) or "this cluster calls none of them"
+        if not self.holes:
+            own = "replaced by your lab"
         if running and unused:
             own += f" ({unused} more that this cluster does not call)"
         self.words = f"yours, {self.chapter.in_words(*steps) if rest else 'every lesson'}: {own}" + \
@@ -59,6 +64,17 @@ class Share:
                 write(self.files[name], text)
 
 
+class LabShare:
+    """The same for a lab, which is a whole file."""
+
+    def __init__(self, lab):
+        self.chapter, self.holes = Chapter(lab.chapter), []
+        self.files = {lab.file: lab.path} if lab.has_passed() else {}
+        reason = "was edited since it was graded" if lab.groups_passed() and lab.was_edited() else "has not passed"
+        self.words = f"yours, lab {lab.number}: all of {lab.file}" if self.files else \
+            f"lab {lab.number} is left out, because your {lab.file} {reason}: make lab CH={lab.number}"
+
+
 def why_none(chapter):
     """Why no step of the chapter counts as passed."""
     if learner.edited_since(chapter):
@@ -69,7 +85,9 @@ def why_none(chapter):
 def shares(upto=None):
     """Of every chapter that was begun, up to the one named."""
     begun = [Chapter(name) for name in with_holes() if upto is None or name <= upto]
-    return [Share(chapter) for chapter in begun if os.path.isdir(chapter.learner)]
+    labs = [LabShare(lab) for lab in LABS if os.path.exists(lab.path) and (upto is None or lab.chapter <= upto)]
+    lessons = [Share(chapter) for chapter in begun if os.path.isdir(chapter.learner)]
+    return sorted(lessons + labs, key=lambda share: share.chapter.name)
 
 
 def described(share):
@@ -83,7 +101,13 @@ def banner(taken, more):
 
 
 def some(taken):
-    sources = {share.chapter.name: share.files for share in taken if share.files}
+    sources = {}
+    for share in taken:
+        if share.files:
+            sources.setdefault(share.chapter.name, {}).update(share.files)
+    labs = [share.words for share in taken if isinstance(share, LabShare)]
+    if labs and not sources:
+        raise Trouble("\n".join(["there is nothing of yours to run", *labs]))
     if not sources:
         graded = sorted((share.chapter for share in taken if learner.was_graded(share.chapter)), key=learner.edited_since)
         raise Trouble(f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else
@@ -184,7 +208,7 @@ def cluster(given):
             f"node 1 of {nodes} is yours, the others are the reference's"] if share else []
     reached = cluster_functions(sources, engine or "rocksdb")
     for one in taken:
-        if one.files:
+        if one.holes:
             one.describe([hole for hole in one.holes if (one.chapter.path(hole.file), hole.function) in reached])
     banner(taken, [*more, f"engine {engine or 'rocksdb'}, data in {directory}"])
     print(f"BIN={folder} DIR={directory} ENGINE={engine}" + (f" NODES={nodes}" if nodes else ""))

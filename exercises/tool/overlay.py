@@ -115,10 +115,11 @@ class Overlay:
     """`sources`: by chapter, the path of a file for each name that it replaces or adds. `how`: "checked"
     for judging, "plain" for running, "debug" for looking on."""
 
-    def __init__(self, tag, sources, how="checked"):
+    def __init__(self, tag, sources, how="checked", more_flags=()):
         self.folder, self.sources = f"{WORK}/{tag}", sources
         self.checked = how == "checked" and can_check()
         self.flags = CHECKED_FLAGS if self.checked else DEBUG_FLAGS if how == "debug" else []
+        self.flags = [*self.flags, *more_flags]
         self.said, self.programs, self.lock = {}, {}, threading.Lock()
         self.made, self.compiling = {}, threading.Lock()
         self.changed = {layout.resolve(source_of(chapter), name) for chapter, files in sources.items()

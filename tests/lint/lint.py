@@ -46,7 +46,8 @@ PLUGIN_API = "sql_plugin_api.h"
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
-             *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path))]
+             *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path)),
+             *sorted(glob.glob("tests/*/lab"))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
 PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",

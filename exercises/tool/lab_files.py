@@ -1,0 +1,65 @@
+"""The labs: where their files are, and how far the learner has come in each."""
+from __future__ import annotations
+
+import hashlib
+import os
+import re
+from types import SimpleNamespace
+from typing import NamedTuple
+
+import learner
+from chapter import LEARNERS, read
+
+FOLDER = SimpleNamespace(learner=f"{LEARNERS}/labs/src", marks=f"{LEARNERS}/labs/src/.cairn")
+
+
+class Lab(NamedTuple):
+    chapter: str
+    file: str
+    title: str
+
+    @property
+    def number(self) -> str:
+        return self.chapter[:2]
+
+    @property
+    def page(self) -> str:
+        return f"chapters/{self.chapter}/lab.md"
+
+    @property
+    def path(self) -> str:
+        """The learner's file."""
+        return f"{FOLDER.learner}/{self.file}"
+
+    @property
+    def suite(self) -> str:
+        return f"{self.chapter}/lab/test_lab_{self.file.removesuffix('.c')}"
+
+    def stubs(self) -> str:
+        return read(f"exercises/labs/stubs/{self.file}")
+
+    def groups(self) -> list[str]:
+        """The titles of the groups of tests, from the table on the page."""
+        return re.findall(r"^\| \d\. (.*?) \|", read(self.page), re.M)
+
+    def digest(self) -> str:
+        return hashlib.sha256(read(self.path).encode()).hexdigest() if os.path.exists(self.path) else ""
+
+    def record(self, digest: str, groups_passed: int) -> None:
+        marks = learner.load_marks(FOLDER)
+        marks[self.number] = {"digest": digest, "groups": groups_passed}
+        learner.save_marks(FOLDER, marks)
+
+    def groups_passed(self) -> int:
+        """When it was last graded."""
+        return int(learner.load_marks(FOLDER).get(self.number, {}).get("groups", 0))
+
+    def was_edited(self) -> bool:
+        return bool(learner.load_marks(FOLDER).get(self.number, {}).get("digest") != self.digest())
+
+    def has_passed(self) -> bool:
+        return not self.was_edited() and self.groups_passed() == len(self.groups())
+
+
+LABS = [Lab("01-wal", "memtable.c", "the memtable"),
+        Lab("09-sharding", "range_directory.c", "the range directory")]
