@@ -18,8 +18,12 @@ $(PROJECT_GOALS):
 ## learn | make film STAGE=6 REQUEST=COMMIT | follow one request through your nodes (TEST=, SEED=, TIME=, NAME=; AT=: debug an event)
 .PHONY: film
 BARE_GOALS += film
+ifneq ($(CH),)
+film: grade # which makes the film of a chapter's failure
+else
 film:
 	@$(TOOL)/project_film.py $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS MISTAKE REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+endif
 
 ## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)
 ## learn | make hint NAME=group-commit | show the next hint for a challenge

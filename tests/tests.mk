@@ -8,7 +8,7 @@
 # as a game that is played to the end. The suite in its lab/ needs instrumented code, so only `make lab` runs it.
 SUITE_DIRS  := $(sort $(patsubst tests/%/,%,$(dir $(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/model/test_*.c tests/*/lab/test_*.c))))
 SUITE_BINS := $(foreach t,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(wildcard tests/$(t)/test_*.c)))
-HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c tests/harness/property.c))
+HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c tests/harness/property.c tests/harness/event_log.c))
 
 $(foreach d,$(sort harness $(SUITE_DIRS)),\
   $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) $(if $(filter final,$(d)),-iquote tests/sim) $(QUOTE.final) $(PKG_CFLAGS.tests) $(PKG_CFLAGS.final))))

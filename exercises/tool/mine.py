@@ -2,6 +2,7 @@
 
 What takes part has passed: a chapter of which all steps passed as its files lie there; of any other the
 functions of the steps that passed, with the reference's in the place of the rest. An edit to a step's code voids its pass.
+With MINE=red, every step that is written takes part, and the data goes to a directory of its own.
 A passed lab replaces the chapter's file of the same name.
 """
 import glob
@@ -26,10 +27,12 @@ ENGINES = ("mem", "lsm", "btree", "rocksdb")
 class Share:
     """What of one chapter is the learner's: files, and the words that say so."""
 
-    def __init__(self, chapter):
+    def __init__(self, chapter, red=False, replaced=()):
         self.chapter, self.files = chapter, {}
         steps = learner.passed_steps(chapter)
-        replaced = [lab.file for lab in LABS if lab.chapter == chapter.name and lab.has_passed()]
+        written = set(chapter.steps) - learner.unwritten_steps(chapter) if red else set()
+        self.red_steps = sorted(written - set(steps))
+        steps = sorted(steps + self.red_steps)
         self.holes = [hole for hole in chapter.holes if hole.step in steps and hole.file not in replaced]
         if not steps:
             self.words = f"the reference's: {why_none(chapter)}; make grade CH={chapter.number}"
@@ -68,7 +71,7 @@ class LabShare:
     """The same for a lab, which is a whole file."""
 
     def __init__(self, lab):
-        self.chapter, self.holes = Chapter(lab.chapter), []
+        self.chapter, self.holes, self.red_steps = Chapter(lab.chapter), [], []
         self.files = {lab.file: lab.path} if lab.has_passed() else {}
         reason = "was edited since it was graded" if lab.groups_passed() and lab.was_edited() else "has not passed"
         self.words = f"yours, lab {lab.number}: all of {lab.file}" if self.files else \
@@ -82,11 +85,16 @@ def why_none(chapter):
     return "the lessons that you graded last were red" if learner.was_graded(chapter) else "no lesson of yours has passed"
 
 
-def shares(upto=None):
+def shares(upto=None, red=False, replaced=()):
     """Of every chapter that was begun, up to the one named."""
     begun = [Chapter(name) for name in with_holes() if upto is None or name <= upto]
+    return [Share(chapter, red, replaced) for chapter in begun if os.path.isdir(chapter.learner)]
+
+
+def shares_with_labs(upto=None, red=False):
+    """For programs that run. Labs play no part in the grades of lessons."""
     labs = [LabShare(lab) for lab in LABS if os.path.exists(lab.path) and (upto is None or lab.chapter <= upto)]
-    lessons = [Share(chapter) for chapter in begun if os.path.isdir(chapter.learner)]
+    lessons = shares(upto, red, [name for lab in labs for name in lab.files])
     return sorted(lessons + labs, key=lambda share: share.chapter.name)
 
 
@@ -97,6 +105,8 @@ def described(share):
 def banner(taken, more):
     lines = [line for share in taken for line in described(share)]
     lines.append("everything else: the reference's")
+    lines += [f"warning: {share.chapter.in_words(*share.red_steps)} did not pass, so the node may crash or lose data"
+              for share in taken if share.red_steps]
     print("\n".join("  " + line for line in lines + more), file=sys.stderr)
 
 
@@ -105,13 +115,12 @@ def some(taken):
     for share in taken:
         if share.files:
             sources.setdefault(share.chapter.name, {}).update(share.files)
-    labs = [share.words for share in taken if isinstance(share, LabShare)]
-    if labs and not sources:
-        raise Trouble("\n".join(["there is nothing of yours to run", *labs]))
     if not sources:
         graded = sorted((share.chapter for share in taken if learner.was_graded(share.chapter)), key=learner.edited_since)
-        raise Trouble(f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else
-                      "none of your lessons has passed yet, so there is nothing of yours to run: make progress")
+        reason = f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else \
+            "none of your lessons has passed yet, so there is nothing of yours to run: make progress"
+        labs = [share.words for share in taken if isinstance(share, LabShare)]
+        raise Trouble("\n".join([*labs, reason, "MINE=red also runs lessons that have not passed, once they have no TODO left"]))
     return sources
 
 
@@ -122,11 +131,11 @@ def linked(tag, sources, program, *others):
 
 def fraction(text):
     """MINE=1: all nodes; MINE=1/3: the first of three. (mine, all) or (None, None)."""
-    if text == "1":
+    if text in ("1", "red"):
         return None, None
     match = re.fullmatch(r"(\d+)/(\d+)", text or "")
     if not match or not 1 <= int(match[1]) <= int(match[2]) <= 9:
-        raise Trouble("MINE=1: your functions in every node; MINE=1/3: in one node of three")
+        raise Trouble("MINE=1: your functions in every node; MINE=1/3: in one node of three; MINE=red: also those that fail")
     return int(match[1]), int(match[2])
 
 
@@ -144,9 +153,10 @@ def choose(folder, name, own, reference, share):
 def node(chapter_name, given):
     """Prints how `make node` is to be called; the banner goes to the terminal."""
     share, _ = fraction(given["MINE"])
-    taken = shares(chapter_name)
+    red = given["MINE"] == "red"
+    taken = shares_with_labs(chapter_name, red)
     sources = some(taken)
-    data = f"data/mine/{chapter_name}"
+    data = f"data/red/{chapter_name}" if red else f"data/mine/{chapter_name}"
     program = f"{chapter_name}/node"
     own = linked(f"mine/{chapter_name}", sources, program)
     if share:
@@ -195,10 +205,11 @@ def cluster_functions(sources, engine):
 def cluster(given):
     """The same for `make run`."""
     share, nodes = fraction(given["MINE"])
-    taken = shares()
+    red = given["MINE"] == "red"
+    taken = shares_with_labs(red=red)
     sources = some(taken)
     engine = given.get("ENGINE") or own_engine([s for s in taken if s.files and s.chapter.number == "02"])
-    directory = given.get("DIR") or "data/mine" + (f"-{engine}" if engine else "")
+    directory = given.get("DIR") or ("data/red" if red else "data/mine") + (f"-{engine}" if engine else "")
     folder = programs("mine/run", sources)
     own = f"{folder}/cairnd"
     if share:

@@ -27,7 +27,7 @@ from chapter import BUILD, MAKE, ROOT, WORK, Trouble, read, source_of, write
 CHECK = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 # A program that may lie anywhere is put by some kernels where the checker has its own memory (as in the Makefile).
 CHECKED_LINK = [*CHECK, *(["-no-pie"] if sys.platform == "linux" else [])]
-CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", *CHECK]
+CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", "-DARENA_REDZONE_BYTES=16", *CHECK]
 DEBUG_FLAGS = ["-O0", "-fno-inline"]
 OBJECTS = f"{BUILD}/exercise/objects"
 CORES = os.cpu_count() or 1
@@ -119,7 +119,7 @@ class Overlay:
         self.folder, self.sources = f"{WORK}/{tag}", sources
         self.checked = how == "checked" and can_check()
         self.flags = CHECKED_FLAGS if self.checked else DEBUG_FLAGS if how == "debug" else []
-        self.flags = [*self.flags, *more_flags]
+        self.more_flags = more_flags  # for `sources` alone
         self.said, self.programs, self.lock = {}, {}, threading.Lock()
         self.made, self.compiling = {}, threading.Lock()
         self.changed = {layout.resolve(source_of(chapter), name) for chapter, files in sources.items()
@@ -156,6 +156,8 @@ class Overlay:
     def compile_one(self, directory, path, learners):
         """The path of the object; what the compiler says about it stays in self.said."""
         command = self.command(directory, learners)
+        if any(path in files.values() for files in self.sources.values()):
+            command += self.more_flags
         released = f"exercises/{os.path.basename(directory)}/released.h"
         if learners and os.path.exists(released) and os.path.basename(path) in read(released).split():
             command += ["-iquote", os.path.dirname(released), "-include", released]  # -iquote: for the digest
@@ -189,6 +191,8 @@ class Overlay:
         own = self.sources.get(chapter, {}).get(stem + ".c")
         if own and stem + ".c" not in hidden:
             return directory, own, True
+        if self.checked and place == "lib/arena":  # only then does it mark where each allocation ends
+            return directory, "lib/arena.c", True
         depends = read(word[:-2] + ".d").replace("\\\n", " ").split() if self.changed else []
         if not self.changed.intersection(depends):
             return None
