@@ -27,6 +27,7 @@ One for the walkthrough must be legible on a phone: about 400 pixels wide, with 
 
 A diagram that is drawn from the source or from a run has a program beside it, gen_NAME.py, which
 prints NAME.dot. Both NAME.dot and NAME.svg are committed; tests/diagrams/run draws them again.
+The pictures stack-NN.svg have no source file: stack.py makes them from the map of the course.
 
 Each version of Graphviz writes other bytes, so the SVG's first line has hashes of what it was made from: its
 Graphviz source, and the style below. The tests compare those. Python's library only.
@@ -39,6 +40,7 @@ import subprocess
 import sys
 
 import sequence
+import stack
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WIDTH_MAX = 960  # CSS pixels
@@ -162,15 +164,20 @@ def read(path):
 
 
 def names():
-    return sorted(name[:-4] for name in os.listdir(HERE) if name.endswith((".dot", ".seq")))
+    files = [name[:-4] for name in os.listdir(HERE) if name.endswith((".dot", ".seq"))]
+    return sorted([*files, *stack.PICTURES])
 
 
 def source_file(name):
+    if name in stack.PICTURES:
+        return "stack.py"
     return name + (".seq" if os.path.exists(os.path.join(HERE, name + ".seq")) else ".dot")
 
 
 def source_of(name):
     """The diagram's Graphviz source."""
+    if name in stack.PICTURES:
+        return stack.to_dot(stack.PICTURES[name])
     text = read(os.path.join(HERE, source_file(name)))
     try:
         return sequence.to_dot(text) if source_file(name).endswith(".seq") else text

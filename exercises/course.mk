@@ -52,7 +52,7 @@ EXERCISES := start grade hint solution progress reset update debug mutants mutat
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
-## teach | make handout | export part one without its solutions (DIR=)
+## teach | make handout | export the project without its solutions (DIR=)
 ## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; CH=: chapters; POINTS=, WEIGHTS=, SEED=, DIR=)
 handout autograder:
 	@$(TOOL)/$(if $(filter handout,$@),handout,assignment).py $(foreach word,STAGE NAME CH POINTS WEIGHTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))

@@ -18,11 +18,13 @@ import function_list
 import lesson_films
 import metric_list
 import reading_list
+import route
 import scenario
 import walkthrough_films
-from chapter import BUILD, Chapter, Trouble, named, read
+from chapter import BUILD, Chapter, Trouble, read
+from course_map import ONLY_READ, ROUTE, subject_of_chapter
 from overlay import build
-from pages import lessons_of
+from pages import Page, lesson_files, lessons_of
 
 WORDS_A_MINUTE = (230, 150)
 LINES_READ_A_MINUTE = (20, 8)
@@ -183,7 +185,8 @@ def block_lessons(page, _):
     rows = []
     for lesson in lessons:
         to_read, to_write, _ = times(lesson)
-        rows.append((f"[{title_of(lesson)}]({os.path.basename(lesson.path)})", to_read, to_write or "nothing"))
+        remark = remark_on(lesson) if page.chapter[:2] in ROUTE else ""
+        rows.append((link_to(lesson, page) + remark, to_read, to_write or "nothing"))
     return table(("lesson", "reading", "writing"), rows)
 
 
@@ -191,29 +194,58 @@ def title_of(page):
     return next((title.removeprefix("Lesson ") for _, level, title in page.headings if level == 1), "")
 
 
-def stage(words):
-    """`01:1-2` or `03:4:read`: the chapter, its lessons in question, and whether one only reads them."""
-    number, *more = words.split(":")
-    lessons = lessons_of(named(number))
-    first, _, last = (more[0] if more else f"1-{len(lessons)}").partition("-")
-    return [page for page in lessons if int(first) <= page.lesson <= int(last or first)], "read" in more[1:]
+def link_to(target, page, words=None):
+    return f"[{words or title_of(target)}]({os.path.relpath(target.path, os.path.dirname(page.path))})"
 
 
-def block_route(guide, arguments):
-    """A way through lessons, with the hours that it takes up to each station."""
-    rows, so_far, folder = [], [0, 0], os.path.dirname(guide.path) or "."
-    for words in arguments.split():
-        pages, only_read = stage(words)
-        if not pages:
-            raise Trouble(f"{words}: there are no such lessons")
-        for page in pages:
-            written = 0 if only_read else lines_to_write(page)
+def remark_on(lesson):
+    if (lesson.chapter[:2], lesson.lesson) in ONLY_READ:
+        return " (read it; the exercise is optional)"
+    return " (optional)" if route.is_optional(lesson.path) else ""
+
+
+def block_route(guide, _):
+    """The short route, with the hours that it takes up to the end of each chapter."""
+    rows, so_far = [], [0, 0]
+    for number in ROUTE:
+        pages = [Page(stop.path) for stop in route.stops().values() if stop.chapter == number and not stop.is_optional]
+        lessons = [page for page in pages if page.lesson]
+        for page in lessons:
+            written = 0 if (number, page.lesson) in ONLY_READ else lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        links = ", ".join(f"[{title_of(page)}]({os.path.relpath(page.path, folder)})" for page in pages)
-        rows.append((pages[0].chapter[:2], links + (" (only to read)" if only_read else ""),
+        rows.append((link_to(pages[0], guide, number), "<br>".join(link_to(page, guide) + remark_on(page) for page in lessons),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)
+
+
+def block_opening(page, _):
+    """Where the chapter stands, and its three commands."""
+    number = page.chapter[:2]
+    layer = subject_of_chapter(number).chapters.get(number)
+    if not layer:
+        raise Trouble("add the chapter to SUBJECTS in exercises/tool/course_map.py, and run `make diagrams`")
+    lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/stack-{number}.svg)", "",
+             f"    make run CH={number}    # the database so far",
+             f"    make test CH={number}   # this layer's tests",
+             f"    make start CH={number}  # write its core yourself"]
+    if route.is_optional(page.path):
+        following = link_to(Page(route.next_on_route(page.path).path), page)
+        lines += ["", f"**This chapter is optional.** The short route continues with {following}."]
+    return lines
+
+
+def block_next(page, _):
+    """The end of a page. An overview's last section is read before the lessons and after them, so it names both ways on."""
+    here, following = route.stops()[page.path], route.next_stop(page.path)
+    text = f"**Next: {link_to(Page(following.path), page)}.**"
+    if here.lesson and following.chapter != here.chapter and here.chapter in ROUTE:
+        text = f"Now [run the node that this chapter has built](README.md#the-new-node). {text}"
+    if not here.lesson and following.lesson and here.chapter != "final":
+        after = route.next_on_route(lesson_files(page.chapter)[-1])
+        text += f" After the lessons: {link_to(Page(after.path), page)}."
+    optional = [link_to(Page(stop.path), page) for stop in route.skipped_after(page.path)]
+    return [text, "", f"Optional: {' · '.join(optional)}."] if optional else [text]
 
 
 def block_reading(page, arguments):
@@ -251,6 +283,7 @@ def block_functions(_, __):
 
 
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
+          "opening": block_opening, "next": block_next,
           "route": block_route, "reading": block_reading, "flags": block_flags, "functions": block_functions,
           "metrics": block_metrics, "scenario": block_scenario, "film": block_film, "run": block_run}
 

@@ -26,6 +26,7 @@ import book_snippets
 import book_sources
 import layout
 import recording
+import route
 from chapter import Trouble
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -37,7 +38,7 @@ CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
 PICTURES = (".svg", ".png")
-COVER = "---\ncover: true\nhide: [navigation, toc]\n---\n\n"  # see site/main.html
+COVER = {"cover": True, "hide": ["navigation", "toc"]}  # see site/main.html
 
 CONFIG = """\
 site_name: Cairn
@@ -104,6 +105,24 @@ def cover_scenario():
 def without_introduction(readme):
     """The front page's cover takes the place of the README's title and introduction."""
     return readme[readme.index("\n## "):]
+
+
+def footer_links(page):
+    """Front matter that makes the footer's Previous and Next follow the short route; see site/main.html."""
+    if page == "README.md":
+        targets = {"next_page": route.FIRST_PAGE}
+    elif page in route.stops():
+        stops = [path for path in route.stops() if path != route.LAST_PAGE]
+        targets = {"next_page": route.next_stop(page).path if page in stops else None,
+                   "previous_page": next((path for path in stops if route.next_stop(path).path == page), None)}
+    else:
+        return {}
+    return {"footer": {name: {"url": book_search.address_of(path), "title": book_nav.chapter_title(title_of(path))}
+                       for name, path in targets.items() if path}}
+
+
+def front_matter(settings):
+    return f"---\n{json.dumps(settings)}\n---\n\n" if settings else ""
 
 
 def written_pages():
@@ -206,7 +225,7 @@ class Book:
         """All diagrams on a page."""
         lines = ["# Pictures", "", "`make diagrams` draws them: from Graphviz sources, from the code, from a store.", ""]
         for name in sorted(os.listdir(os.path.join(ROOT, "diagrams"))):
-            if name.endswith(".svg"):
+            if name.endswith(".svg") and not name.startswith("stack-"):
                 found = re.search(r"<title>(.*?)</title>", read(f"diagrams/{name}"), re.S)
                 title = found.group(1) if found else name
                 lines += [f"## {title}", "", f"![{title}]({name})", ""]
@@ -220,9 +239,11 @@ class Book:
             if self.repo_url:
                 text = text.replace("You need a clone of Cairn", f"You need a clone of Cairn (`git clone {self.repo_url}`)")
             if page == "README.md":
-                self.write(page, COVER + book_page.Page(self, page).convert(without_introduction(text)))
+                text = book_page.Page(self, page).convert(without_introduction(text))
+                self.write(page, front_matter({**COVER, **footer_links(page)}) + text)
             else:
-                self.write(page, book_place.with_place(page, places[page], book_page.Page(self, page).convert(text)))
+                text = book_place.with_place(page, places[page], book_page.Page(self, page).convert(text))
+                self.write(page, front_matter(footer_links(page)) + text)
         self.made[book_nav.GALLERY] = book_page.Page(self, book_nav.GALLERY).convert(self.gallery())
         for page, text in self.made.items():
             self.write(page, book_place.with_place(page, places.get(page, "Source code"), text) if page.endswith(".md") else text)

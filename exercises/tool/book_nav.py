@@ -1,19 +1,21 @@
-"""The navigation, derived from the paths of the pages: the two parts, the challenges, the guides and the manual."""
+"""The navigation, derived from the paths of the pages: the chapters, the project, the guides and the manual."""
 import os
 import re
 from collections.abc import Callable, Iterator
 from typing import Union
 
+import route
 from challenge_files import all_challenges
+from course_map import ROUTE
 
 # As in mkdocs.yml: a page that its section's title links to, a titled page, or a titled section.
 Entry = Union[str, dict[str, "str | list[Entry]"]]
 
 PROJECT = "exercises/project/"
-GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/FILMS.md", "chapters/glossary.md",
+GUIDES = ["exercises/README.md", "exercises/FILMS.md", "chapters/glossary.md",
           "exercises/TEACHING.md", "exercises/exam/README.md"]
 GALLERY = "diagrams/README.md"
-LAST_PAGE = "final/real-applications.md"
+OPTIONAL = " (optional)"
 SPELLINGS = {"wal": "WAL", "rpc": "RPC", "mvcc": "MVCC", "sql": "SQL", "postgres": "PostgreSQL", "etcd": "etcd"}
 
 
@@ -54,44 +56,54 @@ class Navigation:
             entries.append({each.title: [*self.titled(str(each.page), f"{each.title}: the task"),
                                          *self.titled(f"{each.folder}/mistakes.md", "Shortcuts that fail"),
                                          *self.titled(f"{each.folder}/solution.md", "Our solution")]})
-        return {"Challenges: make yours do it": entries}
+        return {"Challenges": entries}
 
-    def part_one(self) -> list[Entry]:
+    def project(self) -> list[Entry]:
         stages = self.take(rf"{PROJECT}\d-[^/]*")
-        return [*self.titled("exercises/warmup/README.md"), *self.titled(f"{PROJECT}README.md", "Overview"),
+        return [*self.titled(f"{PROJECT}README.md", "Overview"),
                 *self.titled(f"{PROJECT}walkthrough/README.md"),
                 *map(self.stage, stages), *self.titled(f"{PROJECT}(?!AUTHORING|challenges/).*")]
 
+    def lesson(self, page: str) -> Entry:
+        """In an optional chapter, only the chapter's title says so."""
+        is_marked = route.is_optional(page) and route.stops()[page].chapter in ROUTE
+        return {self.title_of(page) + (OPTIONAL if is_marked else ""): page}
+
     def chapter(self, name: str) -> Entry:
         overview = self.take(f"chapters/{name}/README.md")
-        entries: list[Entry] = [*overview, *self.titled(f"chapters/{name}/[^/]*"),
+        entries: list[Entry] = [*overview, *map(self.lesson, self.take(rf"chapters/{name}/\d[^/]*")),
+                                *self.titled(f"chapters/{name}/[^/]*"),
                                 *self.titled(f"exercises/{name}/README.md", "Exercise"),
                                 *self.titled(f"exercises/{name}/hints.md", "Hints")]
         if solutions := self.titled(f"chapters/{name}/solutions/.*"):
             entries.append({"Solutions": solutions})
-        return {chapter_title(self.title_of(overview[0])) if overview else name: entries}
+        title = chapter_title(self.title_of(overview[0])) if overview else name
+        return {title + ("" if name[:2] in ROUTE else OPTIONAL): entries}
 
-    def part_two(self) -> list[Entry]:
+    def chapters(self) -> list[Entry]:
         names = sorted({page.split("/")[1] for page in self.unplaced if re.match(r"(chapters|exercises)/\d\d-", page)})
-        last = self.titled(LAST_PAGE)
+        last = self.titled(route.LAST_PAGE)
         final: list[Entry] = [*self.take("final/README.md"), *self.titled("final/(?!docs/).*"),
                               *self.titled("exercises/final/README.md", "Exercise"),
                               *self.titled("exercises/final/hints.md", "Hints"), *last]
-        return [*map(self.chapter, names), {"The complete database": final}]
+        # The theme makes a section's first README its title, so the warm-up needs a section of its own.
+        warmup: list[Entry] = [*self.take(route.FIRST_PAGE)]
+        return [*self.take("chapters/README.md"), {self.title_of(route.FIRST_PAGE): warmup},
+                *map(self.chapter, names), {"The complete database": final}]
 
     def tree(self, manual: list[tuple[str, list[str]]]) -> list[Entry]:
         """`manual` has the name and the pages of each group. Pages that fit nowhere else come last."""
         guides = [entry for page in GUIDES for entry in self.titled(page)]
         groups: list[Entry] = [{name: [entry for page in pages for entry in self.titled(page)]}
                                for name, pages in manual]
-        return [*self.titled("README.md", "Home"), {"Part one: a small database": self.part_one()},
-                {"Part two: making it real": self.part_two()}, self.challenges(),
+        return [*self.titled("README.md", "Home"), {"Chapters": self.chapters()},
+                {"Project": self.project()}, self.challenges(),
                 {"Guides": [*guides, {"Pictures": GALLERY}]},
                 {"Manual": [*groups, {"Behind the course": self.titled(".*")}]}]
 
 
 def places(entries: list[Entry], trail: tuple[str, ...] = ()) -> Iterator[tuple[str, str]]:
-    """Each page with the sections around it, such as "Part two, 04. Raft"."""
+    """Each page with the sections around it, such as "Chapters, 04. Raft"."""
     for entry in entries:
         for title, target in {"": entry}.items() if isinstance(entry, str) else entry.items():
             if isinstance(target, str):

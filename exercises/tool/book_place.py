@@ -5,13 +5,14 @@ import html
 import os
 import re
 
+import route
 from challenge_files import find_challenge
 from chapter import source_of
 from course_map import SUBJECTS, Subject, subject_of_chapter, subject_of_stage
 from pages import lesson_files
 from project_steps import steps_of
 
-PARTS = ("Part one", "Part two", "Challenges")  # as the menu names them
+PARTS = ("Chapters", "Project", "Challenges")  # as the menu names them
 
 
 def link(page: str, target: str, words: str) -> str:
@@ -23,7 +24,7 @@ def locate(page: str, sections: list[str]) -> tuple[list[str], Subject | None]:
     if match := re.match(r"exercises/project/(?:walkthrough/|mistakes/)?(\d)-(\d-)?", page):
         stage, subject = int(match[1]), subject_of_stage(int(match[1]))
         step = f", step {match[2][0]} of {len(steps_of(stage))}" if match[2] else ""
-        return [PARTS[0 if stage == subject.stage else 2], subject.name, f"Stage {stage}{step}"], subject
+        return [PARTS[1 if stage == subject.stage else 2], subject.name, f"Stage {stage}{step}"], subject
     if match := re.match(r"exercises/project/challenges/([^/]+)/", page):
         subject = subject_of_chapter(find_challenge(match[1]).chapters[0])
         return [PARTS[2], subject.name, sections[-1]], subject
@@ -33,22 +34,26 @@ def locate(page: str, sections: list[str]) -> tuple[list[str], Subject | None]:
         subject = subject_of_chapter(match[1])
         title = "The last chapter" if match[1] == "final" else f"Chapter {match[1][:2]}"
         lesson = f", lesson {match[2][:-1]} of {len(lesson_files(match[1]))}" if match[2] else ""
-        return [PARTS[1], subject.name, link(page, f"{source_of(match[1])}/index.html", title) + lesson], subject
+        if route.is_optional(page):
+            lesson += " (optional)"
+        return [PARTS[0], subject.name, link(page, f"{source_of(match[1])}/index.html", title) + lesson], subject
     return sections, None
 
 
-def miniature(part: str, subject: Subject | None) -> str:
-    """A column for each part and a row for each subject. Without a subject, the whole part is marked."""
-    here = ' class="here"'
-    cells = [f'<rect x="{11 * column}" y="{4 * row}" width="9" height="3"'
-             f'{here * (name == part and subject in (None, each))}/>'
-             for column, name in enumerate(PARTS) for row, each in enumerate(SUBJECTS) if each.builds[column]]
-    return f'<svg width="31" height="{4 * len(SUBJECTS)}" aria-hidden="true">{"".join(cells)}</svg>'
+def miniature(subject: Subject | None) -> str:
+    """The subjects as a stack of layers, in which this one is marked."""
+    if subject is None:
+        return ""
+    layers = []
+    for row, each in enumerate(reversed(SUBJECTS)):
+        mark = ' class="here"' if each == subject else ""
+        layers.append(f'<rect y="{4 * row}" width="20" height="3"{mark}/>')
+    return f'<svg width="20" height="{4 * len(SUBJECTS)}" aria-hidden="true">{"".join(layers)}</svg>'
 
 
 def with_place(page: str, place: str, text: str) -> str:
     """`place` is the page's place in the menu, as book_nav.places gives it."""
     words, subject = locate(page, html.escape(place).split(", "))
-    trail = " › ".join([link(page, "index.html#the-map", "Map"), *words])
+    trail = " › ".join([link(page, "chapters/index.html", "Map"), *words])
     heading, _, rest = text.lstrip("\n").partition("\n")
-    return f'{heading}\n\n<p class="crumb">{miniature(words[0], subject)}<span>{trail}</span></p>\n\n{rest}'
+    return f'{heading}\n\n<p class="crumb">{miniature(subject)}<span>{trail}</span></p>\n\n{rest}'

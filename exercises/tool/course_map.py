@@ -1,40 +1,36 @@
-"""The map of the course: its three parts and its subjects. The picture, the site and `make progress` all follow it."""
+"""The map of the course: its subjects and the short route. The pictures, the site and `make progress` all follow it."""
 from __future__ import annotations
 
-import re
-from pathlib import Path
 from typing import NamedTuple
-
-from chapter import ROOT
-from project_build import page_of
-
-GUIDE = Path(ROOT, "chapters/README.md")
-PARTS = ("Build it", "Learn the real one", "Make yours do it")
 
 
 class Subject(NamedTuple):
     name: str
-    stage: int | None  # of part one
-    chapters: tuple[str, ...]
-    optional_stage: int | None  # it counts as a challenge
-    builds: tuple[str, str, str]  # in each part
+    chapters: dict[str, str]  # each one's number, and its layer in a word or two
+    stage: int | None  # of the project
+    optional_stage: int | None = None  # it counts as a challenge
 
 
 SUBJECTS = [
-    Subject("Storage", 1, ("00", "01", "02"), None, ("a write-ahead log", "recovery, engines", "group commit")),
-    Subject("RPC", 2, ("03",), None, ("safe retries", "frames, deadlines", "")),
-    Subject("Raft", 3, ("04",), None, ("a replicated log", "pre-vote, leases", "fast reads,\na stable leader")),
-    Subject("Persistence", 4, ("05", "06"), None, ("snapshots", "one shared log", "batching")),
-    Subject("Sharding", 5, ("07", "08", "09"), 8, ("three groups", "splits and moves", "moving shards")),
-    Subject("Transactions", 6, ("10", "11"), None, ("two-phase commit", "parallel commits",
-                                                    "garbage collection,\nfast commit")),
-    Subject("SQL", 7, ("12", "13", "14"), None, ("tables and a join", "a planner, indexes", "pushdown")),
-    Subject("Clients, operations", None, ("15", "16", "17", "18", "19", "final"), 9,
-            ("", "protocols, backups", "psql connects"))]
+    Subject("Storage", {"00": "tools", "01": "write-ahead log", "02": "engines"}, 1),
+    Subject("RPC", {"03": "calls between machines"}, 2),
+    Subject("Raft", {"04": "a replicated log"}, 3),
+    Subject("Persistence", {"05": "Raft on disk", "06": "simulation"}, 4),
+    Subject("Sharding", {"07": "gossip", "08": "commands", "09": "ranges"}, 5, 8),
+    Subject("Transactions", {"10": "versions", "11": "commit"}, 6),
+    Subject("SQL", {"12": "values", "13": "plans", "14": "rows"}, 7),
+    Subject("Clients", {"15": "PostgreSQL", "16": "etcd", "17": "operations", "18": "functions", "19": "search"},
+            None, 9)]
+
+# The lessons of the short route, by chapter. All other lessons and chapters are optional.
+ROUTE = {"00": [1], "01": [1, 2, 3, 4], "03": [1, 2, 3, 4], "04": [1, 2, 3, 4, 5, 6, 7], "05": [1, 2, 3, 4],
+         "08": [1, 2], "09": [1, 2, 3], "10": [1], "11": [1, 2, 3], "12": [1], "13": [1, 2], "14": [1, 5], "15": [1],
+         "final": [1]}
+ONLY_READ = {("03", 4)}  # lessons on the route whose exercise is optional
 
 
 def subject_of_chapter(name: str) -> Subject:
-    """A chapter that is not on the map yet belongs to the last subject."""
+    """final/, and a chapter that is not on the map yet, belong to the last subject."""
     return next((each for each in SUBJECTS if name.split("-")[0] in each.chapters), SUBJECTS[-1])
 
 
@@ -42,14 +38,6 @@ def subject_of_stage(stage: int) -> Subject:
     return next(each for each in SUBJECTS if stage in (each.stage, each.optional_stage))
 
 
-def stage_hours(stage: int) -> tuple[int, int]:
-    """The estimate on the stage's page, for a design of one's own."""
-    (low, high), = re.findall(r"Allow roughly (\d+) to (\d+) hours", Path(ROOT, page_of(stage)).read_text())
-    return int(low), int(high)
-
-
-def is_on_main_path(chapter: str, lesson: int) -> bool:
-    """Whether the guide's short route asks for this lesson's exercise."""
-    route, = re.findall(r"<!-- table: route (.*) -->", GUIDE.read_text())
-    spans = re.findall(rf"(?<!\S){chapter}(?::(\d)(?:-(\d))?)?(?!\S)", route)
-    return any(not first or int(first) <= lesson <= int(last or first) for first, last in spans)
+def route_exercises(chapter: str) -> list[int]:
+    """The lessons of this chapter that a learner on the short route solves."""
+    return [lesson for lesson in ROUTE.get(chapter, []) if (chapter, lesson) not in ONLY_READ]

@@ -1,4 +1,4 @@
-"""`make handout`: part one without its solutions. See exercises/TEACHING.md.
+"""`make handout`: the project without its solutions. See exercises/TEACHING.md.
 
 Files keep their paths, so the grader's messages and the links between pages hold in the handout too.
 """
@@ -26,7 +26,7 @@ COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapter
 OMITTED = re.compile("|".join([
     r"(?s:<!-- not in the handout -->.*?<!-- end of omission -->\n*)",
     r"(?s:\n## For teachers\n.*)",
-    r"(?<=Next: step 1\.1), \S+",
+    r"\nNext: read chapters/\S+\n",
     r"\s\[Walkthrough\]\(\S+\)\.",
     r", or a third of that to type along with the walkthrough",
     r"\s(?:Each|Its) command plants [^.]*\.",
@@ -39,7 +39,7 @@ MISTAKE_EDITS = re.compile(r"^[-+@].*\n", re.M)
 LINK = re.compile(r"\[([^\[\]]+)\]\((?!\w+:)([^()\s#]+)[^()\s]*\)")
 README = f"""# Build a distributed database
 
-This is part one of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
+This is the project of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
 Begin with [the first five minutes](exercises/warmup/README.md).
 Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 
@@ -50,7 +50,7 @@ Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 
 You need GNU make 4.2 (on a Mac: `brew install make`, then type `gmake`). The first run installs a C compiler, Python,
 libuv, xxHash and protobuf-c if they are missing, which needs root or `sudo` on Linux. The chapters and lessons that
-the pages mention are in part two of the course. You can do every stage without them.
+the pages mention are in the full course. You can do every stage without them.
 """
 
 

@@ -10,7 +10,9 @@ import sys
 import time
 
 import cfile
+import route
 from chapter import Chapter, Trouble, read, with_holes, write
+from course_map import ROUTE, route_exercises
 from overlay import tell_editors
 
 
@@ -151,7 +153,9 @@ def list_steps(chapter):
     print()
     for step in chapter.steps:
         lower = chapter.needs(step)
-        print(f"  {chapter.in_words(step)}  {chapter.lesson(step)}" + (f" (needs {chapter.in_words(*lower)})" if lower else ""))
+        needs = f" (needs {chapter.in_words(*lower)})" if lower else ""
+        optional = "" if step in steps_to_solve(chapter) else " (optional)"
+        print(f"  {chapter.in_words(step)}  {chapter.lesson(step)}{needs}{optional}")
 
 
 def show_step(chapter, step):
@@ -308,16 +312,34 @@ def unwritten_steps(chapter):
     return {hole.step for hole in chapter.holes if is_unwritten(hole)}
 
 
+def steps_to_solve(chapter):
+    """Those on the short route; all, in an optional chapter or for a learner who has solved an optional lesson."""
+    required = route_exercises(chapter.number)
+    solved = set(chapter.steps) - unwritten_steps(chapter)
+    return required if required and solved <= set(required) else chapter.steps
+
+
+def run_command(chapter):
+    """The command that runs the learner's functions."""
+    if chapter.name == "final":
+        return "make run MINE=1"
+    is_in_growing_node = chapter.number in ROUTE and chapter.name != "00-start"
+    return f"make {'run' if is_in_growing_node else 'node'} CH={chapter.number} MINE=1"
+
+
 def what_next(chapter):
-    """A line for somebody whose tests are green."""
-    left = [step for step in chapter.steps if step not in passed_steps(chapter)]
+    """What to tell somebody whose tests are green."""
+    steps = steps_to_solve(chapter)
+    left = [step for step in steps if step not in passed_steps(chapter)]
     unwritten = [step for step in left if step in unwritten_steps(chapter)]
     if unwritten:
         return f"next: {chapter.in_words(unwritten[0])}, {chapter.lesson(unwritten[0])}"
     if left:
         return f"no function is left to write; to grade {chapter.in_words(*left)} as well: make grade CH={chapter.number}"
-    if chapter.name == "final":
-        return "every lesson has passed; make run MINE=1 runs it"
-    if chapter.name in ("00-start", "06-simulation"):  # a cluster calls none of their functions
-        return f"every lesson has passed; make node CH={chapter.number} MINE=1 runs it"
-    return f"every lesson has passed; make node CH={chapter.number} MINE=1 and make run MINE=1 run it"
+    optional = [step for step in chapter.steps if step not in steps]
+    passed = "this chapter's lessons on the short route have" if optional else "every lesson has"
+    following = route.next_on_route(chapter.lesson(steps[-1]))
+    lines = [f"{passed} passed; {run_command(chapter)} runs your code", f"next: read {following.path}"]
+    if optional:
+        lines.append(f"optional: solve {chapter.in_words(optional[0])}, {chapter.lesson(optional[0])}")
+    return "\n".join(lines)

@@ -23,7 +23,7 @@ from terminal import MORE, SHELL
 
 # Commands that may use any part of the project; all others use the chapters that they name.
 FAR = re.compile(r"cairn|final|bench|diagrams|\bgit\b|\bfind\b|\bgrep +-\w*[rR]|tests/(?![0-9]{2}-)|(chapters|exercises|build)/[^/\s]*[*?$]"
-                 r"|\bmake\b(?!( +-\w+)* +(build/|(node|start|grade|hint|solution|debug|timeline|hunt) +CH=[0-9]{2}))")
+                 r"|\bmake\b(?!( +-\w+)* +(build/|(run|node|start|grade|hint|solution|debug|timeline|hunt) +CH=[0-9]{2}))")
 GRADES = re.compile(r"\bmake( +-\w+)* +(grade|debug|timeline|hunt|test)\b")
 
 

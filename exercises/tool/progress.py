@@ -9,15 +9,17 @@ from typing import Iterator
 
 import learner
 import project_steps
+import route
 import warmup
 from challenge_files import Challenge, all_challenges
 from challenge_score import show
 from chapter import Chapter, with_holes
-from course_map import SUBJECTS, Subject, is_on_main_path, subject_of_chapter
+from course_map import ONLY_READ, SUBJECTS, Subject, route_exercises, subject_of_chapter
+from lab_files import LABS
 from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
-PASSED, OPEN, TAKEN, EDITED = "#", ".", "s", "~"
-WIDTHS = (13, 9, 30, 28)  # of the columns
+PASSED, OPEN, OPTIONAL, TAKEN, EDITED = "#", ".", "-", "s", "~"
+WIDTHS = (13, 30, 9, 28)  # of the columns
 NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
@@ -33,8 +35,22 @@ def stage_marks(stage: int) -> str:
 def lesson_marks(chapter: Chapter) -> str:
     marks = learner.load_marks(chapter)
     states = {PASSED: learner.passed_steps(chapter), EDITED: marks.get("passed", {}).get("steps", []),
-              TAKEN: set(marks.get("seen", [])) - learner.unwritten_steps(chapter)}
-    return "".join(next((mark for mark, steps in states.items() if step in steps), OPEN) for step in chapter.steps)
+              TAKEN: set(marks.get("seen", [])) - learner.unwritten_steps(chapter),
+              OPEN: route_exercises(chapter.number), OPTIONAL: chapter.steps}
+    return "".join(next(mark for mark, steps in states.items() if step in steps) for step in chapter.steps)
+
+
+def design_marks(chapter: Chapter) -> list[str]:
+    """The chapter's "Design it yourself": a lab, a part of the examination, or a stage of the project."""
+    import exam  # the handout has neither chapters nor this module
+    for lab in LABS:
+        if lab.chapter == chapter.name:
+            mark = EDITED if lab.was_edited() else PASSED
+            return [f"(lab {(mark * lab.groups_passed()).ljust(len(lab.groups()), OPTIONAL)})"]
+    if chapter.number == "04":
+        return [f"(exam 2 {PASSED if exam.part_has_passed(2) else OPTIONAL})"]
+    stage = {"03": 2, "05": 4}.get(chapter.number)
+    return [f"(stage {stage} {stage_marks(stage).replace(OPEN, OPTIONAL)})"] if stage else []
 
 
 def challenge_marks(challenge: Challenge) -> str:
@@ -59,14 +75,17 @@ def row(*cells: list[str]) -> Iterator[str]:
 
 
 def table(chapters: list[Chapter]) -> Iterator[str]:
-    yield from row([""], ["steps"], ["lessons"] if chapters else [], ["challenges: targets, best"])
+    yield from row([""], ["chapters"] if chapters else [], ["project"], ["challenges: targets, best"])
     for subject in SUBJECTS:
         challenges = [f"{each.name} {challenge_marks(each)}" for each in challenges_of(subject)]
         if subject.optional_stage:
             challenges.append(f"stage {subject.optional_stage} {stage_marks(subject.optional_stage)}")
-        yield from row(subject.name.split(), [f"{subject.stage} {stage_marks(subject.stage)}"] if subject.stage else [],
-                       [f"{each.number} {lesson_marks(each)}" for each in chapters
-                        if subject_of_chapter(each.name) == subject], challenges)
+        lessons = []
+        for chapter in chapters:
+            if subject_of_chapter(chapter.name) == subject:
+                lessons += [f"{chapter.number} {lesson_marks(chapter)}", *design_marks(chapter)]
+        steps = [f"{subject.stage} {stage_marks(subject.stage)}"] if subject.stage else []
+        yield from row([subject.name], lessons, steps, challenges)
 
 
 def project_actions() -> Iterator[str]:
@@ -82,12 +101,28 @@ def project_actions() -> Iterator[str]:
                        f"then make project STAGE={stage} STEP={step.number}")
 
 
-def lesson_actions(chapter: Chapter, main_path_only: bool) -> Iterator[str]:
+def pages_to_read(chapter: Chapter, step: int) -> list[str]:
+    """A chapter's first lesson follows its overview, and any lesson before that which the route only reads."""
+    pages = [chapter.lesson(step)]
+    if step == chapter.steps[0]:
+        overview = f"{chapter.source}/README.md"
+        only_read = [Chapter(number).lesson(lesson) for number, lesson in ONLY_READ]
+        before = [page for page in only_read if route.next_on_route(page).path == overview]
+        pages = [*before, overview, *pages]
+    return list(dict.fromkeys(pages))
+
+
+def lesson_actions(chapter: Chapter, steps: list[int]) -> Iterator[str]:
     command = "grade" if os.path.isdir(chapter.learner) else "start"
     for step, mark in zip(chapter.steps, lesson_marks(chapter)):
-        if mark in (OPEN, EDITED) and (not main_path_only or is_on_main_path(chapter.number, step)):
-            yield (f"{chapter.in_words(step)}\nread {chapter.lesson(step)}\n"
-                   f"then make {command} CH={chapter.number} LESSON={step}")
+        if step in steps and mark not in (PASSED, TAKEN):
+            pages = "\n and ".join(pages_to_read(chapter, step))
+            yield f"{chapter.in_words(step)}\nread {pages}\nthen make {command} CH={chapter.number} LESSON={step}"
+
+
+def route_actions(chapters: list[Chapter]) -> Iterator[str]:
+    for chapter in chapters:
+        yield from lesson_actions(chapter, route_exercises(chapter.number))
 
 
 def challenge_actions(challenges: list[Challenge]) -> Iterator[str]:
@@ -97,13 +132,11 @@ def challenge_actions(challenges: list[Challenge]) -> Iterator[str]:
 
 
 def actions_from(chapter: Chapter, chapters: list[Chapter]) -> Iterator[str]:
-    """The rest of this chapter, its challenges if the learner's own database is ready for them, and the main path."""
-    begun = [step for step, mark in zip(chapter.steps, lesson_marks(chapter)) if mark != OPEN] or chapter.steps[:1]
-    yield from lesson_actions(chapter, all(is_on_main_path(chapter.number, step) for step in begun))
+    """The rest of this chapter, its challenges if the learner's own database is ready for them, and the route."""
+    yield from lesson_actions(chapter, learner.steps_to_solve(chapter))
     yield from challenge_actions([each for each in all_challenges() if each.chapters[-1] == chapter.name
                                   and OPEN not in stage_marks(each.stage)])
-    for later in chapters[chapters.index(chapter) + 1:]:
-        yield from lesson_actions(later, True)
+    yield from route_actions(chapters[chapters.index(chapter) + 1:])
 
 
 def changed_at(*paths: str | Path) -> float:
@@ -118,22 +151,30 @@ def actions(chapters: list[Chapter]) -> Iterator[str]:
     chapter_at, latest = max(begun, key=lambda pair: pair[0], default=(0, None))
     if not project_at and not latest and not warmup.DONE.exists():
         yield f"the first five minutes\nread {warmup.PAGE}\nthen make warmup"
-    if project_at >= chapter_at:
+    has_project = project_at > 0 or not chapters  # the handout has no chapters
+    if has_project and project_at >= chapter_at:
         yield from project_actions()
     if latest:
         yield from actions_from(latest, chapters)
-    yield from (action for each in chapters for action in lesson_actions(each, True))
-    yield from project_actions()
-    yield from challenge_actions(all_challenges())
-    yield from (action for each in chapters for action in lesson_actions(each, False))
-    yield "run your database\nmake " + ("run MINE=1" if chapters else "project-run STAGE=7")
+    yield from route_actions(chapters)
+    if has_project:
+        yield from project_actions()
+        yield from challenge_actions(all_challenges())
+    if chapters:
+        yield f"run your database\nread {route.LAST_PAGE}\nthen make run MINE=1"
+    else:
+        yield "run your database\nmake project-run STAGE=7"
 
 
 def main() -> None:
     chapters = [Chapter(name) for name in with_holes()]
     print("\n".join(table(chapters)))
-    print(f"\n{PASSED} passed   {OPEN} open" +
-          f"   {EDITED} edited since it passed   {TAKEN} solution taken, not graded" * bool(chapters))
+    if chapters:
+        print('\nOne mark for each lesson, step or target. In brackets: "Design it yourself".')
+        print(f"{PASSED} passed  {OPEN} to do  {OPTIONAL} optional  {EDITED} edited after passing  "
+              f"{TAKEN} solution taken")
+    else:
+        print(f"\nA mark for each step of a stage, and each target: {PASSED} passed  {OPEN} to do")
     marks = project_steps.load_marks()
     graded = [mark["files"] for kind in ("stages", "challenges") for mark in marks.get(kind, {}).values()]
     if graded and project_steps.fingerprint() not in graded:

@@ -63,7 +63,10 @@ def folder_lines(root: str, core: dict[str, int]) -> list[str]:
 def block(chapter: str, arguments: str) -> list[str]:
     root = f"chapters/{chapter}"
     core = core_files(chapter, arguments.split())
-    lines = [f"Read these files in this order, about {line_count(list(core))} lines in all:", "",
-             *lesson_lines(root, core)]
-    others = folder_lines(root, core)
-    return [*lines, "", "Not taught:", "", *others] if others else lines
+    lines = lesson_lines(root, core)
+    if others := folder_lines(root, core):
+        lines += ["", "Not taught:", "", *others]
+    return ["**These files contain the solutions.** The lessons quote what you need, so read a lesson's files after "
+            "you have solved it.", "",
+            f'<details markdown="1"><summary>The files in order, about {line_count(list(core))} lines</summary>',
+            "", *lines, "", "</details>"]

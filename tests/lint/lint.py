@@ -2,7 +2,7 @@
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
     lint.py [CHECK...]       all checks, or those named: format names layers folders references plugins jobs banned words
-                             chapters headings headers sizes interfaces
+                             chapters route headings headers sizes interfaces
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
     lint.py SINCE=COMMIT     runs headers, tidy and mypy, which are slow, only on the files that have changed since
     LINT_TIDY=0              leaves out clang-tidy, which is slow
@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 import jobs
 import layout
 import linters  # noqa: E402
+import route_check
 import sample
 
 COLUMNS_MAX = 100
@@ -362,6 +363,11 @@ def check_chapters():
             error(path, text.count("\n", 0, match.start()) + 1, complaint)
 
 
+def check_route():
+    for problem in route_check.problems():
+        error(*problem)
+
+
 # ---- headings ------------------------------------------------------------------------------------
 
 def check_headings():
@@ -482,7 +488,8 @@ def check_mypy():
 CHECKS = {
     "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
     "references": check_references, "jobs": check_jobs, "banned": check_banned,
-    "words": check_words, "chapters": check_chapters, "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
+    "words": check_words, "chapters": check_chapters, "route": check_route,
+    "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
     "interfaces": check_interfaces, "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
 }
 

@@ -59,7 +59,7 @@ def search_ranks_phrases_first_and_solutions_last(site):
         browser.open(os.path.join(site, "lib", "env.h.html"))
         browser.click(".open-search")
         results = results_for(browser, "write skew")
-        assert results[0].startswith("Part two, 11. Transactions") and "Write skew" in results[0], results[0]
+        assert results[0].startswith("Chapters, 11. Transactions") and "Write skew" in results[0], results[0]
         assert all("write skew" in result.lower().replace("-", " ") for result in results[:5]), results[:5]
         solutions = ["Solutions" in result or "Hints" in result for result in results_for(browser, "keep_asking")]
         assert any(solutions) and not all(solutions) and solutions == sorted(solutions), solutions

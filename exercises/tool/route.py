@@ -1,0 +1,63 @@
+"""The order of the course's pages: which lie on the short route, and which one comes next."""
+from __future__ import annotations
+
+import functools
+from typing import NamedTuple
+
+from chapter import FINAL_LESSON, names
+from course_map import ROUTE
+from pages import lesson_files
+
+FIRST_PAGE = "exercises/warmup/README.md"
+LAST_PAGE = "final/real-applications.md"
+
+
+class Stop(NamedTuple):
+    path: str
+    chapter: str  # its number
+    lesson: int | None
+    is_optional: bool
+
+
+@functools.cache
+def stops() -> dict[str, Stop]:
+    """Every overview and lesson by its path, in the order of their numbers."""
+    found = [Stop(FIRST_PAGE, "", None, False)]
+    for name in names():
+        number = name[:2]
+        found.append(Stop(f"chapters/{name}/README.md", number, None, number not in ROUTE))
+        for lesson, path in enumerate(lesson_files(name), 1):
+            found.append(Stop(path, number, lesson, lesson not in ROUTE.get(number, [])))
+    found += [Stop("final/README.md", "final", None, False), Stop(FINAL_LESSON, "final", 1, False),
+              Stop(LAST_PAGE, "final", None, False)]
+    return {stop.path: stop for stop in found}
+
+
+def is_optional(path: str) -> bool:
+    return path in stops() and stops()[path].is_optional
+
+
+def stops_after(path: str) -> list[Stop]:
+    position = list(stops()).index(path)
+    return list(stops().values())[position + 1:]
+
+
+def next_on_route(path: str) -> Stop:
+    return next(stop for stop in stops_after(path) if not stop.is_optional)
+
+
+def next_stop(path: str) -> Stop:
+    """A reader who has chosen an optional page continues with that chapter, and rejoins the route at its end."""
+    following = stops_after(path)[0]
+    if is_optional(path) and following.chapter == stops()[path].chapter:
+        return following
+    return next_on_route(path)
+
+
+def skipped_after(path: str) -> list[Stop]:
+    """The optional pages between this one and the next: the first in each chapter."""
+    later = stops_after(path)
+    first: dict[str, Stop] = {}
+    for stop in later[:later.index(next_stop(path))]:
+        first.setdefault(stop.chapter, stop)
+    return list(first.values())

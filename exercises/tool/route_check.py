@@ -1,0 +1,56 @@
+"""Finds pages on the short route that require an optional lesson. `make lint` runs it.
+
+A lesson requires another if its tests call that lesson's functions. Whether its text relies on another cannot be
+computed, so the author must decide: a sentence that refers to an optional page has to say "optional".
+"""
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator
+
+import route
+from chapter import Chapter, with_holes
+from course_map import route_exercises
+from pages import Page
+
+Problem = tuple[str, int, str]  # path, line, message
+SENTENCE = re.compile(r"\S.*?(?:[.?!]\)?\s|\n\n|\Z)", re.S)
+LINK = re.compile(r"\[[^\]]*\]\(([^)#\s]*)[^)]*\)")
+LESSON = re.compile(r"\b[Ll]essons?\s+(?:(\d\d)\.)?(\d)\b")
+
+
+def exercise_problems(chapter: Chapter) -> Iterator[Problem]:
+    solved = route_exercises(chapter.number)
+    for lesson in solved:
+        skipped = [needed for needed in chapter.needs(lesson) if needed not in solved]
+        if skipped:
+            yield chapter.lesson(lesson), 1, f"its tests need {chapter.in_words(*skipped)}, which the route skips"
+
+
+def pages_named(sentence: str, here: route.Stop) -> Iterator[str]:
+    for target in LINK.findall(sentence):
+        yield os.path.normpath(os.path.join(os.path.dirname(here.path), target))
+    for chapter, lesson in LESSON.findall(LINK.sub("", sentence)):
+        for stop in route.stops().values():
+            if stop.chapter == (chapter or here.chapter) and stop.lesson == int(lesson):
+                yield stop.path
+
+
+def text_problems(page: Page) -> Iterator[Problem]:
+    prose = dict(page.prose)
+    text = "\n".join(prose.get(number, "") for number in range(1, len(page.lines) + 1))
+    for sentence in SENTENCE.finditer(text):
+        if "optional" in sentence[0].lower():
+            continue
+        line = text.count("\n", 0, sentence.start()) + 1
+        for path in filter(route.is_optional, pages_named(sentence[0], route.stops()[page.path])):
+            yield page.path, line, f'the route skips {path}: explain here what is needed, and call that page "optional"'
+
+
+def problems() -> Iterator[Problem]:
+    for name in with_holes():
+        yield from exercise_problems(Chapter(name))
+    for stop in route.stops().values():
+        if not stop.is_optional and os.path.exists(stop.path):
+            yield from text_problems(Page(stop.path))
