@@ -19,7 +19,7 @@ from lab_files import LABS
 from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
 PASSED, OPEN, OPTIONAL, TAKEN, EDITED = "#", ".", "-", "s", "~"
-WIDTHS = (13, 30, 9, 28)  # of the columns
+WIDTHS = (13, 31, 8, 28)  # of the columns
 NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
@@ -83,7 +83,7 @@ def table(chapters: list[Chapter]) -> Iterator[str]:
         lessons = []
         for chapter in chapters:
             if subject_of_chapter(chapter.name) == subject:
-                lessons += [f"{chapter.number} {lesson_marks(chapter)}", *design_marks(chapter)]
+                lessons.append(" ".join([chapter.number, lesson_marks(chapter), *design_marks(chapter)]))
         steps = [f"{subject.stage} {stage_marks(subject.stage)}"] if subject.stage else []
         yield from row([subject.name], lessons, steps, challenges)
 
@@ -170,7 +170,7 @@ def main() -> None:
     chapters = [Chapter(name) for name in with_holes()]
     print("\n".join(table(chapters)))
     if chapters:
-        print('\nOne mark for each lesson, step or target. In brackets: "Design it yourself".')
+        print('One mark for each lesson, step or target. In brackets: "Design it yourself".')
         print(f"{PASSED} passed  {OPEN} to do  {OPTIONAL} optional  {EDITED} edited after passing  "
               f"{TAKEN} solution taken")
     else:
