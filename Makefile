@@ -33,7 +33,7 @@ endif
 PROTOC ?= protoc
 NODES ?= 3
 PORT ?= 9001
-DIR ?= data
+DIR ?= $(if $(RUN_CH),data/run/$(RUN_CH),data)
 
 # ---- flags ---------------------------------------------------------------------------------------
 
@@ -77,6 +77,14 @@ FINAL_MAINS := $(wildcard final/server/cairnd.c final/cli/cairn.c)
 BENCHES     := $(wildcard final/bench/*.c)
 DEPS_FILES  := $(wildcard lib/deps chapters/*/deps final/deps tests/deps)
 
+# `make run CH=NN` runs that chapter's node. An optional chapter that adds no layer runs the main line's node before it.
+RUN_NAME := $(and $(filter run,$(MAKECMDGOALS)),$(filter command,$(origin CH)),$(filter-out final,$(CH)))
+RUN_CH   := $(firstword $(subst -, ,$(filter $(RUN_NAME) $(RUN_NAME)-% 0$(RUN_NAME)-%,$(CHAPTERS))))
+RUNS.06  := 05
+RUNS.07  := 05
+RUNS.16  := 15
+RUN_NODE := $(filter $(or $(RUNS.$(RUN_CH)),$(RUN_CH))-%,$(filter-out 00-%,$(CHAPTERS)))
+
 # What only `make QUIC=1` links, and its rules.
 QUIC_SOURCES := $(filter-out %/quic_absent.c,$(wildcard chapters/*/quic/*.c))
 QUIC_RULES   := $(wildcard chapters/*/quic/quic.mk)
@@ -105,7 +113,7 @@ INSTALL_DEPS = CC="$(CC)" sh tests/lint/deps.sh install
 
 # build/deps.mk holds what pkg-config says, as PKG_CFLAGS.<dir> and PKG_LIBS.<dir>. Making it
 # installs what is missing. It is an included makefile, so make does this before anything else.
-# Part one needs only the libraries of lib/, and keeps to those until something else has been built.
+# The project needs only the libraries of lib/, and keeps to those until something else has been built.
 DEPS_MK := build/deps.mk
 ifeq ($(MAKECMDGOALS)$(wildcard $(DEPS_MK)),project-objects)
 DEPS_MK    := build/deps-project.mk
@@ -198,7 +206,7 @@ $(if $(STALE),$(shell rm -f $(STALE)))
 # The rules of programs, and what their objects include, are most of what make has to read before it begins. So it
 # reads those that a goal may need: who starts a node does not wait for the suites. These are patterns.
 NEEDS.node     := $(B)/$(CH)%node
-NEEDS.run      := $(B)/cairn $(B)/cairnd
+NEEDS.run      := $(if $(RUN_NODE),$(B)/$(RUN_NODE)/node,$(B)/cairn $(B)/cairnd)
 NEEDS.migrate  := $(NEEDS.run)
 NEEDS.programs := $(B)/%/node $(NEEDS.run) $(B)/bench/%
 NEEDS.install  := $(NEEDS.run)
@@ -270,7 +278,7 @@ LEARNERS   := $(wildcard exercises/*/src/*.c exercises/*/hunt/*.c)
 path        = $(subst /, ,$(1))
 flags_of    = $(or $(COMPILE.$(call folders,$(1))),$(COMPILE.$(word 1,$(path))/$(word 2,$(path))),$(COMPILE.$(word 1,$(path))))
 command_of  = $(if $(filter-out $(PROJECT)/% exercises/warmup/%,$(filter exercises/%,$(1))),\
-  $(filter-out -Werror,$(COMPILE.$(patsubst chapters/final,final,$(if $(filter test_%,$(notdir $(1))),tests,chapters)/$(patsubst exam,$(TOP),$(word 2,$(path)))))) $(LEARNER) -c $(1),\
+  $(filter-out -Werror,$(COMPILE.$(patsubst chapters/final,final,$(if $(filter test_%,$(notdir $(1))),tests,chapters)/$(patsubst labs,$(TOP),$(patsubst exam,$(TOP),$(word 2,$(path))))))) $(LEARNER) -c $(1),\
   $(flags_of) -c -o $(call object,$(1)) $(1))
 entry       = {"directory":"$(CURDIR)"$(comma)"file":"$(1)"$(comma)"command":"$(strip $(command_of))"}
 $(call remember,$(B)/compile_commands.list,$(CURDIR) $(COMPILED) $(LEARNERS) $(LEARNER) $(COMPILE.final) $(foreach d,$(sort $(dir $(COMPILED))),$(COMPILE.$(d:/=))))
@@ -289,17 +297,28 @@ programs: $(NODE_BINS) $(FINAL_BINS) $(BENCH_BINS)
 # What an editor has to find.
 headers: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 
-## learn | make node CH=04 | start a chapter's node (ARGS=... is passed on; MINE=1: with your functions)
+## learn | make run CH=05 | start the database as it stands after a chapter (PORT=, DIR=, ENGINE=; MINE=1: with your functions)
+## learn | make node CH=04 | start the prompt that a chapter's lessons use (ARGS=... is passed on; MINE=1: with your functions)
 ## learn | make run MINE=1 | start the database with your functions that pass (1/3: on one node of three; exam: those of the exam)
 ## run | make run | start three nodes on this machine and a SQL prompt (NODES=, PORT=, DIR=, ENGINE=; KEEP=1: leave them running)
 # With MINE the tool links what is to run, says whose functions run, and says how to call these again.
-ifneq ($(MINE),)
+ifeq ($(RUN_CH),00)
+run:
+	@echo "There is no database before chapter 01: try make run CH=01. This chapter's program is make node CH=00."
+else ifneq ($(RUN_NODE),)
+RUN_DIR = $(if $(and $(MINE),$(filter file,$(origin DIR))),data/$(if $(filter red,$(MINE)),red,mine)/run/$(RUN_CH),$(DIR))
+run: $(if $(MINE),,$(B)/$(RUN_NODE)/node)
+	@$(if $(RUNS.$(RUN_CH)),echo "Chapter $(RUN_CH) adds no layer to chapter $(RUNS.$(RUN_CH))'s database. Its own program is make node CH=$(RUN_CH)." >&2;) \
+	NODE_PROGRAM=$(B)/$(RUN_NODE)/node; \
+	$(if $(MINE),words=$$($(TOOL) node CH=$(RUN_NODE) MINE=$(MINE) ARGS=--data) || exit 1; eval "$$words";) \
+	exec chapters/run $(RUN_NODE) "$$NODE_PROGRAM" "$(RUN_DIR)" "$(PORT)" "$(or $(ENGINE),mem)"
+else ifneq ($(RUN_NAME),)
+run:
+	@echo "make run: CH is one of $(CHAPTERS), or its number" >&2; exit 1
+else ifneq ($(MINE),)
 run:
 	@words=$$($(TOOL) run MINE=$(MINE) ENGINE=$(ENGINE) $(if $(filter command,$(origin DIR)),DIR=$(DIR))) || exit 1; \
 	eval exec $(MAKE) run MINE= "$$words"
-node:
-	@words=$$($(TOOL) node CH=$(CH) MINE=$(MINE) ARGS="$(ARGS)") || exit 1; \
-	eval exec $(MAKE) node CH=$(CH) MINE= "$$words"
 else
 BIN = $(B)
 # A start that fails or is interrupted stops the nodes that it has launched. If it has launched none, a
@@ -315,7 +334,13 @@ run: $(FINAL_BINS)
 	echo "watch the cluster at http://127.0.0.1:$(PORT)/"; \
 	$(BIN)/cairn sql --dir=$(DIR); status=$$?; \
 	$(if $(KEEP),,$(BIN)/cairn cluster stop --dir=$(DIR);) exit $$status
+endif
 
+ifneq ($(MINE),)
+node:
+	@words=$$($(TOOL) node CH=$(CH) MINE=$(MINE) ARGS="$(ARGS)") || exit 1; \
+	eval exec $(MAKE) node CH=$(CH) MINE= "$$words"
+else
 node_of := $(filter $(CH) $(CH)-%,$(NODES_OF))
 NODE_PROGRAM = $(B)/$(node_of)/node
 node: $(node_of:%=$(B)/%/node)
@@ -338,25 +363,26 @@ clean:
 	rm -rf build
 
 define MAIN_COMMANDS
-Part one: build a small database
-  make warmup                   lose a write to a power cut, and fix it
+Follow the chapters
+  make warmup                   the first five minutes: lose a write, fix it
+  make run CH=05                run the database so far (MINE=1: with your code)
+  make test CH=05               test this chapter's layer
+  make start CH=05              write its core yourself: creates your files
+  make grade CH=05 LESSON=2     grade lesson 05.2; without LESSON, the chapter
+  make hint CH=05 LESSON=2      show its next hint
+  make solution CH=05 LESSON=2  show its solution
+  make lab CH=01                design a whole module yourself
+  make progress                 show where you are, and what comes next
+  make site                     serve the course and the manual as a website
+Run the finished database
+  make run                      start three nodes and a SQL prompt
+  make test                     run all test suites
+The companion project: start from an empty file
   make project STAGE=1 STEP=2   grade step 1.2; without STEP, the whole stage
   make hint STAGE=1 STEP=2      show its next hint
   make project-run STAGE=1      run your database, with a prompt
   make film STAGE=3             watch a request go through your nodes
-Part two: learn how the real one does it
-  make start CH=01              create the files of a chapter's exercise
-  make grade CH=01 LESSON=2     grade lesson 01.2; without LESSON, the chapter
-  make hint CH=01 LESSON=2      show its next hint
-  make solution CH=01 LESSON=2  show its solution
-  make node CH=01               run the chapter's node (MINE=1: with your code)
-Challenges: make yours do it
-  make challenge                list them; NAME=group-commit grades one
-At any time
-  make progress                 show where you are, and what comes next
-  make site                     serve the course and the manual as a website
-  make run                      start the finished database, with a SQL prompt
-  make test                     run the test suites
+  make challenge                list the challenges; NAME=batching grades one
 
 make help ALL=1 lists all commands and their options.
 endef

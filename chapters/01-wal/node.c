@@ -15,6 +15,7 @@
 #include "memtable.h"
 #include "naive_log.h"
 #include "prompt.h"
+#include "shell.h"
 
 enum { FILL_MAX = 10000000, FILL_VALUE_BYTES = 100, FAULT_SEED = 1 };
 
@@ -276,6 +277,7 @@ static int run_node(struct node *node) {
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&wal_layer, argc, argv);
     struct node node = {.options.dir = DATA_DEFAULT};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0) return usage(stdout, 0);

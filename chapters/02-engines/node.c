@@ -14,6 +14,7 @@
 #include "internal_key.h"
 #include "lsm_describe.h"
 #include "prompt.h"
+#include "shell.h"
 #include "sstable_reader.h"
 
 enum {
@@ -540,7 +541,31 @@ static int run_node(struct node *node, const struct flags *flags) {
                                              .more = commands});
 }
 
+/* `make run CH=02`: the commands of 01-wal on an engine. */
+static struct prompt_store engine_keys = {
+    .put = put, .get = get, .delete_key = delete_key, .scan = scan};
+
+static enum status run_shell(struct error *error) {
+    struct node node = {.env = shell.env, .real = shell.env, .kind = shell.engine};
+    node.options = (struct engine_options){.dir = shell.directory, .own_log = true};
+    TRY(open_engine(&node, error));
+    write_batch_init(&node.batch);
+    engine_keys.arg = &node;
+    shell_loop(NULL);
+    close_engine(&node);
+    write_batch_deinit(&node.batch);
+    return STATUS_OK;
+}
+
+static const struct shell_layer engine_layer = {
+    .below = &wal_layer,
+    .title = "02: ENGINE=mem, lsm, btree or rocksdb chooses the storage engine",
+    .keys = &engine_keys,
+    .run = run_shell,
+};
+
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&engine_layer, argc, argv);
     struct node node = {.options = {.dir = DATA_DEFAULT, .own_log = true}, .kind = ENGINE_DEFAULT};
     struct flags flags = {0};
     for (int i = 1; i < argc; i++)

@@ -13,6 +13,7 @@
 
 #include "env_uv.h"
 #include "kv_prompt.h"
+#include "launcher.h"
 #include "line_editor.h"
 #include "naive_server.h"
 #include "outage.h"
@@ -214,6 +215,7 @@ static void print_model(const struct options *options) {
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&rpc_layer, argc, argv);
     struct options options;
     if (argc == 2 && strcmp(argv[1], "--help") == 0) {
         print_usage(stdout);

@@ -16,6 +16,7 @@
 #include "agree_kv.h"
 #include "env_uv.h"
 #include "line_editor.h"
+#include "log_keys.h"
 #include "mem.h"
 #include "naive_leader.h"
 #include "prompt.h"
@@ -280,6 +281,7 @@ static int start(struct env *env, struct rpc_context *context, const struct opti
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&raft_layer, argc, argv);
     struct options options = {0};
     if (argc == 2 && strcmp(argv[1], "--play") == 0) return play_raft();
     if (argc == 2 && strcmp(argv[1], "--naive") == 0) return play_naive();

@@ -15,6 +15,7 @@ static int run_client(struct rpc_context *context, const char *addresses) {
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&persistence_layer, argc, argv);
     static const struct group_process process = {
         .machine = &replicated_kv, .client = run_client, .commands = "put get delete scan"};
     return group_process_run(&process, argc, argv);

@@ -10,6 +10,7 @@
 #include "plain_prompt.h"
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&store_layer, argc, argv);
     static const struct group_process process = {.machine = &plain_store,
                                                  .client = plain_prompt_run,
                                                  .commands =

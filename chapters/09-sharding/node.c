@@ -14,6 +14,7 @@
 #include "sharding_prompt.h"
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&sharding_layer, argc, argv);
     struct group_machine machine = sharding_node(&plain_assembly);
     struct group_process process = {
         .machine = &machine,

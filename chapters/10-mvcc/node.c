@@ -14,6 +14,7 @@
 #include "mvcc_internal.h"
 #include "rpc.h"
 #include "solo_node.h"
+#include "versioned_keys.h"
 
 struct session {
     struct solo_node node;
@@ -275,15 +276,8 @@ static void on_end(void *arg) {
     env_stop(session->node.env);
 }
 
-static enum status count_up(struct ticket_clock *clock, struct ticket_wait *wait,
-                            hlc_timestamp *out) {
-    (void)wait;
-    *out = clock->known + 1;
-    return STATUS_OK;
-}
-
 int main(int argc, char **argv) {
-    static const struct ticket_clock_ops counting = {.draw = count_up};
+    if (shell_is_requested(argc, argv)) return shell_main(&mvcc_layer, argc, argv);
     bool play = false; /* then no other flag counts */
     for (int i = 1; i < argc; i++)
         play = play || strcmp(argv[i], "--play") == 0;
@@ -306,7 +300,7 @@ int main(int argc, char **argv) {
     struct command expire = {NAIVE_EXPIRE,          COMMAND_WRITE,  "expire",
                              &session.expire_below, expire_declare, expire_evaluate};
     store_register(session.node.mvcc.store, &expire);
-    if (play) session.node.tickets->ops = &counting;
+    if (play) session.node.tickets->ops = &counting_clock;
     solo_node_lead(&session.node);
     session.input = (struct line_input){
         .env = env, .prompt = "mvcc> ", .on_line = on_line, .on_end = on_end, .arg = &session};

@@ -31,6 +31,7 @@
 #include "txn_cluster.h"
 #include "txn_cluster_prompt.h"
 #include "txn_commands.h"
+#include "txn_keys.h"
 #include "txn_tap.h"
 
 enum { MAX_SESSIONS = 8, MAX_RANGES = 64, PATIENCE_MS = 300, LONG_PATIENCE_MS = 10000 };
@@ -471,6 +472,7 @@ static enum status run(struct console *console, const char *data, const char *en
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&txn_layer, argc, argv);
     if (cluster_mode_is_requested(argc, argv))
         return cluster_mode_run(&txn_assembly, txn_cluster_client,
                                 "put get delete scan transfer split ranges", argc, argv);

@@ -8,8 +8,7 @@
 #include "prompt.h"
 #include "sql_batch_demo.h"
 #include "sql_calculator.h"
-
-enum { LINE_BUDGET_BYTES = 64 * 1024 * 1024 };
+#include "value_commands.h"
 
 static int usage(FILE *out, int exit_status) {
     fputs("usage: node\n"
@@ -35,24 +34,6 @@ static void print_help(void) {
 /* A line without its end. */
 static struct slice text_of(const char *line) { return slice_of(line, strcspn(line, "\r\n")); }
 
-static void compute(struct slice line, const struct slice *functions, const struct row_order *key) {
-    struct arena arena;
-    struct buf out = BUF_INIT;
-    struct sql_error error = {.sqlstate = ""};
-    arena_init(&arena, LINE_BUDGET_BYTES);
-    enum status status = functions ? sql_calculator_functions(&arena, *functions, &out, &error)
-                                   : sql_calculate(&arena, line, key, &out, &error);
-    if (status != STATUS_OK && line_editor_is_interactive() &&
-        line_is_one_word((const char *)line.data))
-        buf_printf(&out, "ERROR %s: %s; try help\n", error.sqlstate, error.message);
-    else if (status != STATUS_OK)
-        sql_error_print(&error, line, &out);
-    if (functions && out.len == 0) buf_append_string(&out, "(none)\n");
-    prompt_print(&out);
-    buf_deinit(&out);
-    arena_deinit(&arena);
-}
-
 static void compute_batch(enum sql_batch_demo_mode mode, struct slice line) {
     struct arena arena;
     struct buf out = BUF_INIT;
@@ -72,9 +53,9 @@ static bool on_line(void *arg, const char *line) {
     if (prompt_command_is(line, "help", &rest))
         print_help();
     else if (prompt_command_is(line, "key", &rest))
-        compute(rest, NULL, &(struct row_order){0});
+        values_compute(rest, NULL, &(struct row_order){0});
     else if (prompt_command_is(line, "desc", &rest))
-        compute(rest, NULL, &(struct row_order){.descending = true, .nulls_first = true});
+        values_compute(rest, NULL, &(struct row_order){.descending = true, .nulls_first = true});
     else if (prompt_command_is(line, "eval", &rest))
         compute_batch(SQL_BATCH_DEMO_EVAL, rest);
     else if (prompt_command_is(line, "where", &rest))
@@ -82,11 +63,13 @@ static bool on_line(void *arg, const char *line) {
     else if (prompt_command_is(line, "naive", &rest))
         compute_batch(SQL_BATCH_DEMO_NAIVE, rest);
     else
-        compute(text_of(line), prompt_command_is(line, "functions", &rest) ? &rest : NULL, NULL);
+        values_compute(text_of(line), prompt_command_is(line, "functions", &rest) ? &rest : NULL,
+                       NULL);
     return true;
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&values_layer, argc, argv);
     if (argc > 1) return strcmp(argv[1], "--help") == 0 ? usage(stdout, 0) : usage(stderr, 2);
     line_editor_greet("1.10 2 *");
     prompt_lines("values> ", on_line, NULL);

@@ -11,8 +11,10 @@
 #include "sql_cluster.h"
 #include "sql_cluster_prompt.h"
 #include "sql_prompt.h"
+#include "sql_shell.h"
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&sql_layer, argc, argv);
     if (cluster_mode_is_requested(argc, argv))
         return cluster_mode_run(&sql_assembly, sql_cluster_client, "SQL, split, ranges", argc,
                                 argv);

@@ -225,6 +225,7 @@ static void on_terminate(void *arg) {
 }
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&postgres_layer, argc, argv);
     if (cluster_mode_is_requested(argc, argv))
         return cluster_mode_run(&pg_assembly, sql_cluster_client, "SQL, split, ranges", argc, argv);
     struct node node = {0};

@@ -9,12 +9,14 @@
  *     node --demo=history             a lesson's prompt; also closed and trace
  *
  * `make node CH=17` starts three and a client. */
+#include "clock_node.h"
 #include "closed_demo.h"
 #include "group_process.h"
 #include "history_demo.h"
 #include "log_store.h"
 #include "mem.h"
 #include "node_pages.h"
+#include "pg_cluster.h"
 #include "plain_commands.h"
 #include "plain_prompt.h"
 #include "sql_node.h"
@@ -22,6 +24,7 @@
 
 /* Stands beside the store, which is what the group node knows. A process has one node. */
 static struct {
+    struct group_machine inner; /* the machine that the pages are added to */
     uint64_t started_ns;
     struct http_server *http;
     struct http_pages http_pages;
@@ -40,7 +43,8 @@ static const NodeStatus *look(void *arg, struct arena *arena) {
     status->cluster_id = parts->members->cluster_id;
     status->n_groups = 1;
     status->groups = ARENA_ARRAY(arena, GroupStatus *, 1);
-    status->groups[0] = group_status_new(parts->replica, GROUP_NODE_GROUP, arena);
+    uint64_t group = operations.inner.group != 0 ? operations.inner.group : GROUP_NODE_GROUP;
+    status->groups[0] = group_status_new(parts->replica, group, arena);
     return status;
 }
 
@@ -54,13 +58,31 @@ static void *open_node(const struct group_node_parts *parts) {
     node_pages_add(&operations.http_pages, &operations.pages);
     struct port_protocol protocol = http_server_protocol(operations.http);
     port_add(parts->port, &protocol);
-    return plain_store.open(parts);
+    return operations.inner.open(parts);
 }
 
 static void close_node(void *store) {
     http_server_free(operations.http);
-    plain_store.close(store);
+    operations.inner.close(store);
 }
+
+static struct group_machine with_pages(struct group_machine machine) {
+    operations.inner = machine;
+    machine.open = open_node;
+    machine.close = close_node;
+    return machine;
+}
+
+static int serve(int argc, char **argv) {
+    struct group_machine machine = with_pages(sharding_node(&pg_assembly));
+    return group_process_serve(&machine, argc, argv);
+}
+
+static const struct shell_layer operations_layer = {
+    .below = &postgres_layer,
+    .title = "17: every node's port serves /health and /metrics over HTTP",
+    .serve = serve,
+};
 
 /* The lessons' demonstrations, which run instead of the server. */
 static const struct {
@@ -73,12 +95,11 @@ static const struct {
 };
 
 int main(int argc, char **argv) {
+    if (shell_is_requested(argc, argv)) return shell_main(&operations_layer, argc, argv);
     if (argc > 1 && strcmp(argv[1], "--sql") == 0) return sql_node_run(argc, argv);
     for (size_t i = 0; argc == 2 && i < ARRAY_LEN(demos); i++)
         if (strcmp(argv[1], demos[i].flag) == 0) return demos[i].run();
-    struct group_machine machine = plain_store;
-    machine.open = open_node;
-    machine.close = close_node;
+    struct group_machine machine = with_pages(plain_store);
     struct group_process process = {.machine = &machine,
                                     .client = plain_prompt_run,
                                     .commands = "get put delete cas add scan race"};

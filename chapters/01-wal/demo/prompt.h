@@ -19,16 +19,20 @@ struct prompt_command {
     const char *usage; /* "crash HOW   what it does", for help */
 };
 
+#define NO_SUCH_KEY "(no such key)"
+
+typedef bool prompt_visitor(void *arg, struct slice key, struct slice value);
+
 /* What the prompt works on. A write is durable when it returns OK. */
 struct prompt_store {
     void *arg;
-    const char *name; /* shown in the prompt */
+    const char *name;    /* shown in the prompt */
+    const char *missing; /* the reply to a get that finds nothing; NULL: NO_SUCH_KEY */
     enum status (*put)(void *arg, struct slice key, struct slice value, struct error *error);
     enum status (*get)(void *arg, struct slice key, struct buf *value, struct error *error);
     enum status (*delete_key)(void *arg, struct slice key, struct error *error);
     /* Calls `visit` for [start, end) in order until it returns false; an empty end: to the last. */
-    enum status (*scan)(void *arg, struct slice start, struct slice end,
-                        bool (*visit)(void *visit_arg, struct slice key, struct slice value),
+    enum status (*scan)(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
                         void *visit_arg, struct error *error);
     /* "snapshot" or "flush": what the command is called and does. */
     const char *save_command;

@@ -1,178 +1,84 @@
-/* kv_prompt.c - a person's words to calls, and answers to a person's words (kv_prompt.h). Must not
+/* kv_prompt.c - the prompt's put, get, delete and scan as calls of SimpleKv (kv_prompt.h). Must not
  * know connections or retries: rpc_caller.h has them. */
 #include "kv_prompt.h"
 
 #include <stdio.h>
 
 #include "line_editor.h"
-#include "mem.h"
-#include "prompt.h"
-#include "rpc_caller.h"
+#include "shell_client.h"
 #include "simple_kv.pb-c.h"
 
-enum { MAX_WORDS = 3, PRINTED_BYTES = 4096 };
-
-/* Lines are read on a work lane, so that the loop goes on (pings, dialling again) while a person
- * thinks. One command at a time: read, call, print, read again. */
-struct kv_prompt {
-    struct env *env;
-    struct rpc_pool *pool;
-    struct rpc_caller *caller;
-    struct env_work read;
-    const char *line; /* NULL at the end of the input */
-    struct buf words;
-    uint32_t method;
-    bool failed;
-};
-
-static void read_line(void *arg) {
-    struct kv_prompt *prompt = arg;
-    prompt->line = line_editor_read_command("kv> ");
-}
-
-static void next_command(struct kv_prompt *prompt) {
-    env_work_submit(prompt->env, LANE_BACKGROUND, &prompt->read);
-}
-
-/* ---- answers -------------------------------------------------------------------------------- */
-
-static void print_bytes(ProtobufCBinaryData bytes) {
-    char printed[PRINTED_BYTES];
-    fputs(slice_print(rpc_slice(bytes), printed, sizeof(printed)), stdout);
-}
-
-static void print_pairs(const struct kv_prompt *prompt, const SimpleKvReply *reply) {
-    bool scan = prompt->method == SIMPLE_KV_METHOD__SIMPLE_KV_SCAN;
-    for (size_t i = 0; i < reply->n_pairs; i++) {
-        if (scan) {
-            print_bytes(reply->pairs[i]->key);
-            fputs(" = ", stdout);
-        }
-        print_bytes(reply->pairs[i]->value);
-        putchar('\n');
-    }
-    if (reply->more) printf("... (more than %zu; give a start)\n", reply->n_pairs);
-    if (!scan && reply->n_pairs == 0) puts("OK");
-}
-
-static void print_failure(enum status status, const struct error *error) {
-    if (status == STATUS_NOT_FOUND)
-        puts("(no such key)");
-    else if (status == STATUS_UNSUPPORTED)
-        printf("%s: %s; it does not serve SimpleKv\n", status_name(status), error->message);
-    else
-        printf("%s: %s\n", status_name(status), error->message);
-}
-
-static void on_reply(void *arg, enum status status, struct slice payload,
-                     const struct error *error) {
-    struct kv_prompt *prompt = arg;
-    struct arena arena;
-    arena_init(&arena, 0);
-    if (status != STATUS_OK) {
-        print_failure(status, error);
-        prompt->failed = prompt->failed || status != STATUS_NOT_FOUND;
-    } else {
-        const SimpleKvReply *reply =
-            (const SimpleKvReply *)rpc_unpack(&simple_kv_reply__descriptor, payload, &arena);
-        if (reply) {
-            print_pairs(prompt, reply);
-        } else {
-            puts("malformed reply");
-            prompt->failed = true;
-        }
-    }
-    arena_deinit(&arena);
-    next_command(prompt);
-}
-
-/* ---- commands ------------------------------------------------------------------------------- */
+enum operation { PUT, GET, DELETE, SCAN };
 
 struct command {
-    const char *name;
-    size_t words_min, words_max;
     uint32_t method;
     enum rpc_repeat repeat;
-    const char *usage;
 };
 
 static const struct command commands[] = {
-    {"put", 3, 3, SIMPLE_KV_METHOD__SIMPLE_KV_PUT, RPC_ONCE, "put KEY VALUE"},
-    {"get", 2, 2, SIMPLE_KV_METHOD__SIMPLE_KV_GET, RPC_IDEMPOTENT, "get KEY"},
-    {"delete", 2, 2, SIMPLE_KV_METHOD__SIMPLE_KV_DELETE, RPC_ONCE, "delete KEY"},
-    {"scan", 1, 3, SIMPLE_KV_METHOD__SIMPLE_KV_SCAN, RPC_IDEMPOTENT,
-     "scan [START [END]]   keys from START up to END, without END"},
+    [PUT] = {SIMPLE_KV_METHOD__SIMPLE_KV_PUT, RPC_ONCE},
+    [GET] = {SIMPLE_KV_METHOD__SIMPLE_KV_GET, RPC_IDEMPOTENT},
+    [DELETE] = {SIMPLE_KV_METHOD__SIMPLE_KV_DELETE, RPC_ONCE},
+    [SCAN] = {SIMPLE_KV_METHOD__SIMPLE_KV_SCAN, RPC_IDEMPOTENT},
 };
 
-static void print_help(void) {
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-        puts(commands[i].usage);
-    puts("help\nquit                 exits, as does the end of the input\n"
-         "A word in double quotes may hold blanks and \\\" \\\\ \\n \\xNN.");
-}
-
-static const struct command *find_command(struct slice word) {
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-        if (slice_equal(slice_of_string(commands[i].name), word)) return &commands[i];
-    return NULL;
-}
-
-static void call(struct kv_prompt *prompt, const struct command *command,
-                 const struct slice *words) {
-    SimpleKvRequest message = SIMPLE_KV_REQUEST__INIT;
-    message.key = rpc_bytes(words[1]);
-    if (command->method == SIMPLE_KV_METHOD__SIMPLE_KV_PUT)
-        message.value = rpc_bytes(words[2]);
-    else
-        message.end = rpc_bytes(words[2]);
-    struct request request = request_init(env_now_ns(prompt->env) + KV_PROMPT_TIMEOUT_S * NS_PER_S);
-    struct buf payload = BUF_INIT;
-    rpc_pack(&payload, &message.base);
-    prompt->method = command->method;
-    rpc_caller_call(prompt->caller, command->method, buf_slice(&payload), command->repeat, &request,
-                    on_reply, prompt);
-    buf_deinit(&payload);
-}
-
-/* False: answered here, no call was made. */
-static bool run_words(struct kv_prompt *prompt, const struct slice *words, size_t count) {
-    const struct command *command = find_command(words[0]);
-    if (slice_equal(words[0], SLICE_LITERAL("help"))) {
-        print_help();
-        return false;
+/* `operand` is the value of a put, or the end of a scan. */
+static enum status call(enum operation operation, struct slice key, struct slice operand,
+                        const SimpleKvReply **reply, struct error *error) {
+    const struct command *command = &commands[operation];
+    SimpleKvRequest request = SIMPLE_KV_REQUEST__INIT;
+    struct slice bytes;
+    request.key = rpc_bytes(key);
+    if (operation == PUT) request.value = rpc_bytes(operand);
+    if (operation == SCAN) request.end = rpc_bytes(operand);
+    enum status status = shell_call(command->method, &request.base, command->repeat, &bytes, error);
+    if (status == STATUS_UNSUPPORTED) {
+        struct error cause = *error;
+        error_set(error, status, "%.200s; it does not serve SimpleKv", cause.message);
     }
-    if (!command || count < command->words_min || count > command->words_max) {
-        printf("INVALID: %s%s\n", command ? "usage: " : "no such command; try help",
-               command ? command->usage : "");
-        prompt->failed = true;
-        return false;
-    }
-    call(prompt, command, words);
-    return true;
+    TRY(status);
+    *reply = shell_unpack(&simple_kv_reply__descriptor, bytes, error);
+    return *reply != NULL ? STATUS_OK : STATUS_CORRUPT;
 }
 
-static void run_line(void *arg) {
-    struct kv_prompt *prompt = arg;
-    struct slice words[MAX_WORDS] = {SLICE_EMPTY, SLICE_EMPTY, SLICE_EMPTY};
-    struct error error;
-    size_t count = 0;
-    if (prompt->line == NULL) {
-        env_stop(prompt->env);
-        return;
-    }
-    if (prompt_split(prompt->line, &prompt->words, words, MAX_WORDS, &count, &error) != STATUS_OK) {
-        print_failure(error.status, &error);
-        prompt->failed = true;
-    } else if (count > 0 && slice_equal(words[0], SLICE_LITERAL("quit"))) {
-        env_stop(prompt->env);
-        return;
-    } else if (count > 0 && run_words(prompt, words, count)) {
-        return;
-    }
-    next_command(prompt);
+static enum status put(void *arg, struct slice key, struct slice value, struct error *error) {
+    const SimpleKvReply *reply;
+    (void)arg;
+    return call(PUT, key, value, &reply, error);
 }
 
-/* ---- lifetime ------------------------------------------------------------------------------- */
+static enum status get(void *arg, struct slice key, struct buf *value, struct error *error) {
+    const SimpleKvReply *reply;
+    (void)arg;
+    TRY(call(GET, key, SLICE_EMPTY, &reply, error));
+    if (reply->n_pairs == 0) return STATUS_NOT_FOUND;
+    buf_append_slice(value, rpc_slice(reply->pairs[0]->value));
+    return STATUS_OK;
+}
+
+static enum status delete_key(void *arg, struct slice key, struct error *error) {
+    const SimpleKvReply *reply;
+    (void)arg;
+    return call(DELETE, key, SLICE_EMPTY, &reply, error);
+}
+
+static enum status scan(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
+                        void *visit_arg, struct error *error) {
+    const SimpleKvReply *reply;
+    (void)arg;
+    do {
+        TRY(call(SCAN, start, end, &reply, error));
+        for (size_t i = 0; i < reply->n_pairs; i++) {
+            struct slice key = rpc_slice(reply->pairs[i]->key);
+            if (!visit(visit_arg, key, rpc_slice(reply->pairs[i]->value))) return STATUS_OK;
+            start = shell_key_after(key);
+        }
+    } while (reply->more && reply->n_pairs > 0);
+    return STATUS_OK;
+}
+
+const struct prompt_store remote_keys = {
+    .put = put, .get = get, .delete_key = delete_key, .scan = scan};
 
 enum status kv_prompt_add_addresses(struct rpc_pool *pool, const char *addresses,
                                     struct error *error) {
@@ -189,27 +95,17 @@ enum status kv_prompt_add_addresses(struct rpc_pool *pool, const char *addresses
     }
 }
 
+static void converse(void *prompt) { shell_loop(prompt); }
+
 int kv_prompt_run(struct rpc_context *context, const char *addresses, unsigned max_attempts) {
     struct error error;
-    struct kv_prompt *prompt = MEM_NEW(struct kv_prompt);
-    prompt->env = context->env;
-    prompt->pool = rpc_pool_new(context, NULL);
-    int result = 2;
-    if (kv_prompt_add_addresses(prompt->pool, addresses, &error) != STATUS_OK) {
+    shell_init(&(struct shell_layer){.commands = key_commands, .keys = &remote_keys}, context->env);
+    enum status status = shell_client_open(context, addresses, max_attempts, &error);
+    if (status == STATUS_OK)
+        shell_client_run(converse, "kv> ");
+    else
         fprintf(stderr, "%s\n", error.message);
-    } else {
-        struct retry_policy policy = retry_policy_default();
-        policy.max_attempts = max_attempts;
-        prompt->caller = rpc_caller_new(context, prompt->pool, &policy);
-        prompt->read = (struct env_work){.run = read_line, .done = run_line, .arg = prompt};
-        line_editor_greet("put stone granite");
-        next_command(prompt);
-        env_run(prompt->env);
-        result = prompt->failed && !line_editor_is_interactive() ? 1 : 0;
-    }
-    rpc_caller_free(prompt->caller);
-    rpc_pool_free(prompt->pool);
-    buf_deinit(&prompt->words);
-    mem_free(prompt);
-    return result;
+    shell_client_close();
+    if (status != STATUS_OK) return 2;
+    return shell.failed && !line_editor_is_interactive() ? 1 : 0;
 }

@@ -6,12 +6,13 @@
 #ifndef CAIRN_KV_PROMPT_H
 #define CAIRN_KV_PROMPT_H
 
+#include "prompt.h"
 #include "rpc_pool.h"
 
-enum {
-    KV_PROMPT_TIMEOUT_S = 10, /* of a command, all its attempts together */
-    KV_PROMPT_ATTEMPTS = 20   /* long enough to sit out a failover */
-};
+enum { KV_PROMPT_ATTEMPTS = 20 }; /* long enough to sit out a failover */
+
+/* The four commands as calls through shell_client.h. */
+extern const struct prompt_store remote_keys;
 
 /* `addresses`: HOST:PORT,...; `max_attempts` of a command, at least 1. Reads commands from the
  * standard input, with a prompt if that is a terminal, and runs the loop until the input ends.

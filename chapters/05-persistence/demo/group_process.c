@@ -106,7 +106,8 @@ static int run_client(const struct group_process *process, const char *addresses
 int group_process_run(const struct group_process *process, int argc, char **argv) {
     struct flags flags = {.options = {.engine = "mem", .machine = process->machine}};
     struct group_node_options *options = &flags.options;
-    if (argc == 3 && strcmp(argv[1], "--client") == 0) return run_client(process, argv[2]);
+    if (process->client != NULL && argc == 3 && strcmp(argv[1], "--client") == 0)
+        return run_client(process, argv[2]);
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0) return usage(stdout, 0, process);
         if (!parse_flag(&flags, argv[i])) return usage(stderr, 2, process);
@@ -117,4 +118,8 @@ int group_process_run(const struct group_process *process, int argc, char **argv
     options->address = flags.address;
     options->join = flags.join;
     return run_node(options);
+}
+
+int group_process_serve(const struct group_machine *machine, int argc, char **argv) {
+    return group_process_run(&(struct group_process){machine, NULL, "(none)"}, argc, argv);
 }

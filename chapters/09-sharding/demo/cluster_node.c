@@ -57,6 +57,17 @@ enum status cluster_node_start(struct cluster_node *node, const struct range_con
     return STATUS_OK;
 }
 
+struct store_options cluster_node_store_options(const struct cluster_node *node,
+                                                const struct range_descriptor *range) {
+    return (struct store_options){.env = node->parts->env,
+                                  .engine = node->parts->engine,
+                                  .tickets = node->timestamps,
+                                  .range = range->id,
+                                  .start = range->start,
+                                  .end = range->end,
+                                  .metrics = node->parts->metrics};
+}
+
 enum status cluster_node_open(const struct node_assembly *assembly,
                               const struct group_node_parts *parts, struct ticket_clock *timestamps,
                               struct cluster_node **out, struct error *error) {

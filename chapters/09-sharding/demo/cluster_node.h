@@ -51,6 +51,10 @@ struct cluster_node {
 enum status cluster_node_start(struct cluster_node *node, const struct range_contents *contents,
                                struct error *error) MUST_CHECK;
 
+/* For a range_machine's `open`. */
+struct store_options cluster_node_store_options(const struct cluster_node *node,
+                                                const struct range_descriptor *range);
+
 /* For clock_node.c. Allocates the assembly's node and calls its `start`. The arguments outlive the
  * node. *out must be stopped and freed even after an error. */
 enum status cluster_node_open(const struct node_assembly *assembly,

@@ -7,14 +7,7 @@ const struct range_layout plain_layout = {
     .spaces = {STORE_SPACE_DATA}, .encode = buf_append_slice, .decode = buf_append_slice};
 
 static void *open_store(void *arg, const struct range_descriptor *range) {
-    const struct cluster_node *node = arg;
-    struct store_options options = {.env = node->parts->env,
-                                    .engine = node->parts->engine,
-                                    .tickets = node->timestamps,
-                                    .range = range->id,
-                                    .start = range->start,
-                                    .end = range->end,
-                                    .metrics = node->parts->metrics};
+    struct store_options options = cluster_node_store_options(arg, range);
     struct store *store = store_new(&options);
     plain_commands_register(store);
     return store;

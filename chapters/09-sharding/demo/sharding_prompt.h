@@ -3,13 +3,29 @@
 #ifndef CAIRN_SHARDING_PROMPT_H
 #define CAIRN_SHARDING_PROMPT_H
 
+#include "cluster_node.h"
+#include "plain_prompt.h"
 #include "range_descriptor.h"
-#include "rpc.h"
 
 /* As plain_prompt_run. */
 int sharding_prompt_run(struct rpc_context *context, const char *addresses);
 
 /* "range 1: from the first to below m", without an end of line. */
 void range_print(const struct range_descriptor *range);
+
+/* ---- for the layers of shell.h; calls suspend the shell's coroutine -------------------------- */
+
+extern const struct shell_layer sharding_layer;
+extern const struct prompt_command sharding_commands[];
+
+/* For a layer's `serve`: runs a node of the assembly. */
+int sharding_serve(const struct node_assembly *assembly, int argc, char **argv);
+void sharding_open_router(void);
+unsigned sharding_find_leader(void); /* of the first range */
+/* A layer's divide_scan. Fails as range_walk does. */
+enum status sharding_scan(struct slice start, struct slice end, shell_span_function *scan,
+                          void *arg, struct error *error) MUST_CHECK;
+/* Starts a new range at the key, and prints both halves. Fails as range_cut.h says. */
+enum status sharding_split(struct slice key, struct error *error) MUST_CHECK;
 
 #endif

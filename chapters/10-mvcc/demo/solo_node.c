@@ -5,6 +5,15 @@
 
 #include "group_process.h"
 
+static enum status count_up(struct ticket_clock *clock, struct ticket_wait *wait,
+                            hlc_timestamp *out) {
+    (void)wait;
+    *out = clock->known + 1;
+    return STATUS_OK;
+}
+
+const struct ticket_clock_ops counting_clock = {.draw = count_up};
+
 enum status solo_node_open(struct solo_node *node, struct env *env, const char *engine,
                            const struct engine_options *options, struct error *error) {
     *node = (struct solo_node){.env = env};

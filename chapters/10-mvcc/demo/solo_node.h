@@ -32,4 +32,7 @@ void solo_node_close(struct solo_node *node);
  * stays as it is. False: another flag, and how the node is called was said on standard error. */
 bool solo_node_flags(int argc, char **argv, const char **data, const char **engine) MUST_CHECK;
 
+/* Makes a local clock count 1, 2, 3, so that its timestamps are easy to compare. */
+extern const struct ticket_clock_ops counting_clock;
+
 #endif

@@ -4,6 +4,7 @@
 #include "kv_router.h"
 #include "leader_commands.h"
 #include "node_state.h"
+#include "solo_node.h"
 
 enum { NODE_ID = 1 };
 
@@ -74,6 +75,7 @@ enum status solo_ranges_open(struct solo_ranges *node, struct env *env,
     struct node_folders folders;
     *node = (struct solo_ranges){.env = env, .options = *options, .metrics = metrics_new()};
     node->tickets = ticket_local_new(env);
+    node->tickets->ops = &counting_clock;
     TRY(node_folders_name(options->data, &folders, error));
     TRY(open_files(node, &folders, error));
     struct replica_set_options replicas = {.env = env,

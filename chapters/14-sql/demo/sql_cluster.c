@@ -3,6 +3,7 @@
 
 #include "sql_cluster_prompt.h"
 #include "sql_digest.h"
+#include "sql_shell.h"
 
 enum { COROUTINES_MAX = 1024 };
 
@@ -21,6 +22,7 @@ enum status sql_cluster_start(void *arg, struct error *error) {
                                      .metrics = parts->metrics,
                                      .node_id = parts->node_id,
                                      .coroutines = node->coroutines};
+    memcpy(sql.plugins, sql_shell_plugins, sizeof(sql.plugins));
     node->sql = sql_server_new(&sql);
     node->prompt = remote_prompt_new(parts, sql_cluster_execute, node);
     return STATUS_OK;

@@ -49,20 +49,29 @@ static enum status run_script(const struct sql_cluster_node *node, const char *s
 
 /* ---- ranges --------------------------------------------------------------------------------- */
 
-static enum status append_table_prefix(struct txn *txn, const char *name, struct buf *key,
-                                       struct error *error) {
+enum status sql_cluster_read_table(struct txn *txn, const char *schema, const char *name,
+                                   struct arena *arena, struct sql_table *table,
+                                   struct sql_error *error) {
     struct sql_catalog_view view;
     struct sql_catalog_name found;
+    sql_catalog_view_init(&view, NULL);
+    sql_catalog_view_begin(&view, txn);
+    TRY(sql_catalog_read_name(&view, schema, name, &found, error));
+    return sql_catalog_read_uncached(txn, found.table_id, arena, table, error);
+}
+
+enum status sql_cluster_row_key(struct txn_manager *txns, const struct request *request,
+                                const char *name, const struct sql_datum *id, struct buf *key,
+                                struct error *error) {
+    struct txn *txn = txn_begin(txns, request);
     struct sql_table table;
     struct sql_error failure = {0};
     struct arena arena;
     arena_init(&arena, 0);
-    sql_catalog_view_init(&view, NULL);
-    sql_catalog_view_begin(&view, txn);
-    enum status status = sql_catalog_read_name(&view, NULL, name, &found, &failure);
-    if (status == STATUS_OK)
-        status = sql_catalog_read_uncached(txn, found.table_id, &arena, &table, &failure);
+    enum status status = sql_cluster_read_table(txn, NULL, name, &arena, &table, &failure);
     if (status == STATUS_OK) row_key_prefix(key, sql_table_storage(&table), SQL_PRIMARY_INDEX_ID);
+    row_key_put(key, id);
+    txn_free(txn);
     arena_deinit(&arena);
     if (status == STATUS_NOT_FOUND) return error_set(error, status, "no such table");
     return status == STATUS_OK ? status : error_set(error, status, "%s", failure.message);
@@ -77,10 +86,7 @@ static enum status run_split(const struct sql_cluster_node *node, const struct r
     if (end == NULL || *end != '\0')
         return error_set(error, STATUS_INVALID, "usage: split TABLE ID");
     struct buf key = BUF_INIT;
-    struct txn *txn = txn_begin(node->base.txns, request);
-    enum status status = append_table_prefix(txn, table, &key, error);
-    txn_free(txn);
-    row_key_put(&key, &id);
+    enum status status = sql_cluster_row_key(node->base.txns, request, table, &id, &key, error);
     if (status == STATUS_OK)
         status = txn_cluster_split(&node->base.base, request, buf_slice(&key), error);
     buf_deinit(&key);

@@ -4,7 +4,9 @@
 #define CAIRN_PG_CLUSTER_H
 
 #include "cluster_node.h"
+#include "sql_shell.h"
 
 extern const struct node_assembly pg_assembly;
+extern const struct shell_layer postgres_layer;
 
 #endif

@@ -1,0 +1,180 @@
+/* shell.c - reads lines and dispatches them to the layers' commands. */
+#include "shell.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "co.h"
+#include "env_uv.h"
+#include "line_editor.h"
+
+enum { WORDS_MAX = 4, PRINTED_BYTES = 4096 };
+
+struct shell shell;
+
+enum status shell_acknowledge(enum status status) {
+    if (status == STATUS_OK) puts("OK");
+    return status;
+}
+
+const char *shell_printable(struct slice bytes) {
+    char printed[PRINTED_BYTES];
+    return arena_printf(&shell.arena, "%s", slice_print(bytes, printed, sizeof(printed)));
+}
+
+bool shell_parse_integer(struct slice word, int64_t *out) {
+    const char *text = shell_printable(word);
+    char *end;
+    errno = 0;
+    *out = strtoll(text, &end, 10);
+    return end != text && *end == '\0' && errno == 0;
+}
+
+static void print_help(const struct shell_layer *layer) {
+    if (layer->below != NULL) print_help(layer->below);
+    if (layer->title != NULL) printf("Chapter %s\n", layer->title);
+    for (const struct prompt_command *each = layer->commands; each && each->name; each++)
+        if (each->usage != NULL) printf("%s%s\n", layer->title ? "  " : "", each->usage);
+}
+
+/* The newest command that the line names and that takes `count` words. Failing that, the oldest
+ * one of that name, for its usage. */
+static const struct prompt_command *find_command(const char *line, size_t count) {
+    const struct prompt_command *named = NULL;
+    struct slice rest;
+    for (const struct shell_layer *layer = &shell.top; layer != NULL; layer = layer->below) {
+        for (const struct prompt_command *each = layer->commands; each && each->name; each++) {
+            if (each->run == NULL || !prompt_command_is(line, each->name, &rest)) continue;
+            if (each->words_max == 0 || (count >= each->words_min && count <= each->words_max))
+                return each;
+            named = each;
+        }
+    }
+    return named;
+}
+
+bool shell_has_command(const char *line) { return find_command(line, 0) != NULL; }
+
+static enum status dispatch(const char *line, struct buf *storage, struct error *error) {
+    struct slice words[WORDS_MAX] = {SLICE_EMPTY, SLICE_EMPTY, SLICE_EMPTY, SLICE_EMPTY};
+    size_t count;
+    const struct prompt_command *command = find_command(line, 0);
+    if (command == NULL) return error_set(error, STATUS_INVALID, "no such command; try help");
+    if (command->words_max == 0) {
+        words[0] = slice_of_string(command->name);
+        prompt_command_is(line, command->name, &words[1]);
+        if (words[1].len > 0) return command->run(shell.top.keys->arg, words, error);
+    } else {
+        TRY(prompt_split(line, storage, words, WORDS_MAX, &count, error));
+        command = find_command(line, count);
+        if (count >= command->words_min && count <= command->words_max)
+            return command->run(shell.top.keys->arg, words, error);
+    }
+    return error_set(error, STATUS_INVALID, "usage: %s", command->usage);
+}
+
+enum status shell_execute(const char *line, struct error *error) {
+    struct buf storage = BUF_INIT;
+    struct slice rest;
+    enum status status = STATUS_OK;
+    if (prompt_command_is(line, "help", &rest)) {
+        print_help(&shell.top);
+        puts("help\nquit                 exits, as does the end of the input\n"
+             "A word in double quotes may hold blanks and \\\" \\\\ \\n \\xNN.");
+    } else if (shell.top.intercept == NULL || !shell.top.intercept(line)) {
+        status = dispatch(line, &storage, error);
+    }
+    buf_deinit(&storage);
+    arena_deinit(&shell.arena);
+    arena_init(&shell.arena, 0);
+    return status;
+}
+
+struct pending_read {
+    const char *(*read)(const char *prompt);
+    const char *prompt, *line;
+    struct co *waiter; /* NULL once the line is there */
+};
+
+static void read_on_worker(void *arg) {
+    struct pending_read *pending = arg;
+    pending->line = pending->read(pending->prompt);
+}
+
+static void on_read(void *arg) {
+    struct pending_read *pending = arg;
+    co_wake(pending->waiter);
+    pending->waiter = NULL;
+}
+
+const char *shell_read(const char *(*read)(const char *prompt), const char *prompt) {
+    if (co_self() == NULL) return read(prompt);
+    struct pending_read pending = {.read = read, .prompt = prompt, .waiter = co_self()};
+    struct env_work work = {.run = read_on_worker, .done = on_read, .arg = &pending};
+    env_work_submit(shell.env, LANE_BACKGROUND, &work);
+    while (pending.waiter != NULL)
+        (void)!co_await();
+    return pending.line;
+}
+
+void shell_loop(const char *prompt) {
+    char chapter[8];
+    if (prompt == NULL) {
+        snprintf(chapter, sizeof(chapter), "ch%.2s> ", shell.top.title);
+        prompt = chapter;
+    }
+    line_editor_greet("put stone granite");
+    for (const char *line; (line = shell_read(line_editor_read_command, prompt)) != NULL;) {
+        struct error error = {0};
+        enum status status = shell_execute(line, &error);
+        if (status == STATUS_OK) continue;
+        printf("%s: %s\n", status_name(status), error.message);
+        shell.failed = true;
+    }
+}
+
+void shell_init(const struct shell_layer *top, struct env *env) {
+    shell = (struct shell){.top = *top, .env = env};
+    arena_init(&shell.arena, 0);
+    struct shell_layer *all = &shell.top;
+    for (const struct shell_layer *layer = top->below; layer != NULL; layer = layer->below) {
+        if (!all->keys) all->keys = layer->keys;
+        if (!all->run) all->run = layer->run;
+        if (!all->intercept) all->intercept = layer->intercept;
+        if (!all->servers) all->servers = layer->servers;
+        if (!all->server_flags) all->server_flags = layer->server_flags;
+        if (!all->serve) all->serve = layer->serve;
+        if (!all->open_client) all->open_client = layer->open_client;
+        if (!all->find_leader) all->find_leader = layer->find_leader;
+        if (!all->divide_scan) all->divide_scan = layer->divide_scan;
+    }
+}
+
+bool shell_is_requested(int argc, char **argv) {
+    return argc > 1 && (strcmp(argv[1], "--run") == 0 || strcmp(argv[1], "--serve") == 0);
+}
+
+int shell_main(const struct shell_layer *top, int argc, char **argv) {
+    int64_t port;
+    shell_init(top, NULL);
+    if (strcmp(argv[1], "--serve") == 0 && shell.top.serve != NULL)
+        return shell.top.serve(argc - 1, argv + 1);
+    if (argc != 6 || !shell_parse_integer(slice_of_string(argv[4]), &port) || port < 1 ||
+        port > UINT16_MAX - 2) {
+        fputs("usage: node --run PROGRAM DIR PORT ENGINE, with a PORT from 1 to 65533\n", stderr);
+        return 2;
+    }
+    struct log log;
+    struct error error;
+    log_init_stderr(&log, LOG_ERROR);
+    shell.env = env_uv_new(&log);
+    shell.limits_keys = true;
+    shell.program = argv[2];
+    shell.directory = argv[3];
+    shell.port = (unsigned)port;
+    shell.engine = argv[5];
+    if (shell.top.run(&error) == STATUS_OK) return 0;
+    fprintf(stderr, "cannot start: %s\n", error.message);
+    return 1;
+}

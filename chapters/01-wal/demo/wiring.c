@@ -1,0 +1,48 @@
+/* wiring.c - the database after this chapter: a prompt and a kvstore in one process. */
+#include "kvstore.h"
+#include "shell.h"
+
+static enum status put(void *arg, struct slice key, struct slice value, struct error *error) {
+    TRY(kvstore_put(arg, key, value, error));
+    return kvstore_commit(arg, error);
+}
+
+static enum status get(void *arg, struct slice key, struct buf *value, struct error *error) {
+    struct slice found;
+    (void)error;
+    TRY(kvstore_get(arg, key, &found));
+    buf_append_slice(value, found);
+    return STATUS_OK;
+}
+
+static enum status delete_key(void *arg, struct slice key, struct error *error) {
+    enum status status = kvstore_delete(arg, key, error);
+    if (status == STATUS_OK) return kvstore_commit(arg, error);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status scan(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
+                        void *visit_arg, struct error *error) {
+    (void)error;
+    kvstore_scan(arg, start, end, visit, visit_arg);
+    return STATUS_OK;
+}
+
+static struct prompt_store local_keys = {
+    .put = put, .get = get, .delete_key = delete_key, .scan = scan};
+
+static enum status run(struct error *error) {
+    struct kvstore *store;
+    TRY(kvstore_open(shell.env, &(struct kvstore_options){.dir = shell.directory}, &store, error));
+    local_keys.arg = store;
+    shell_loop(NULL);
+    kvstore_close(store);
+    return STATUS_OK;
+}
+
+const struct shell_layer wal_layer = {
+    .title = "01: data survives a crash",
+    .commands = key_commands,
+    .keys = &local_keys,
+    .run = run,
+};

@@ -1,0 +1,139 @@
+/* versioned_keys.c - the prompt's side: the shell's commands as calls of mvcc_commands.h. */
+#include "versioned_keys.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "mvcc_commands.h"
+
+enum { VERSIONS_MAX = 1000 };
+
+/* A timestamp of 0 means now. */
+static enum status read_at(struct slice key, hlc_timestamp timestamp,
+                           const Cairn__KvValue **version, struct error *error) {
+    Cairn__KvGet request = CAIRN__KV_GET__INIT;
+    ProtobufCBinaryData keys[] = {rpc_bytes(key)};
+    struct slice bytes;
+    request.read_timestamp = timestamp;
+    request.keys = keys;
+    request.n_keys = 1;
+    TRY(shell_check_pair(key, SLICE_EMPTY, error));
+    TRY(shell_route(MVCC_GET, key, &request.base, RPC_IDEMPOTENT, &bytes, error));
+    const Cairn__KvGetReply *reply = shell_unpack(&cairn__kv_get_reply__descriptor, bytes, error);
+    if (reply == NULL || reply->n_values != 1) return STATUS_CORRUPT;
+    *version = reply->values[0];
+    return STATUS_OK;
+}
+
+static enum status get(void *arg, struct slice key, struct buf *value, struct error *error) {
+    const Cairn__KvValue *version;
+    (void)arg;
+    TRY(read_at(key, 0, &version, error));
+    buf_append_slice(value, rpc_slice(version->value));
+    return version->found ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+static enum status put(void *arg, struct slice key, struct slice value, struct error *error) {
+    Cairn__KvPut request = CAIRN__KV_PUT__INIT;
+    struct slice reply;
+    (void)arg;
+    request.key = rpc_bytes(key);
+    request.value = rpc_bytes(value);
+    return shell_route(MVCC_PUT, key, &request.base, RPC_ONCE, &reply, error);
+}
+
+static enum status delete_key(void *arg, struct slice key, struct error *error) {
+    Cairn__KvDelete request = CAIRN__KV_DELETE__INIT;
+    struct slice reply;
+    (void)arg;
+    request.key = rpc_bytes(key);
+    return shell_route(MVCC_DELETE, key, &request.base, RPC_ONCE, &reply, error);
+}
+
+static enum status scan(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
+                        void *visit_arg, struct error *error) {
+    Cairn__KvScan request = CAIRN__KV_SCAN__INIT;
+    const Cairn__KvScanReply *page;
+    (void)arg;
+    request.end = rpc_bytes(end);
+    do {
+        struct slice bytes;
+        request.start = rpc_bytes(start);
+        TRY(shell_route(MVCC_SCAN, start, &request.base, RPC_IDEMPOTENT, &bytes, error));
+        page = shell_unpack(&cairn__kv_scan_reply__descriptor, bytes, error);
+        if (page == NULL) return STATUS_CORRUPT;
+        for (size_t i = 0; i < page->n_rows; i++)
+            if (!visit(visit_arg, rpc_slice(page->rows[i]->key), rpc_slice(page->rows[i]->value)))
+                return STATUS_OK;
+        request.read_timestamp = page->read_timestamp;
+        start = rpc_slice(page->resume_key);
+    } while (page->more && !slice_equal(start, end));
+    return STATUS_OK;
+}
+
+const struct prompt_store versioned_keys = {
+    .put = put, .get = get, .delete_key = delete_key, .scan = scan};
+
+static enum status run_get_at(void *arg, const struct slice *words, struct error *error) {
+    const Cairn__KvValue *version;
+    int64_t timestamp;
+    (void)arg;
+    if (!slice_has_prefix(words[2], SLICE_LITERAL("@")) ||
+        !shell_parse_integer(slice_from(words[2], 1), &timestamp) || timestamp < 1)
+        return error_set(error, STATUS_INVALID,
+                         "usage: get KEY [@T]; versions KEY lists timestamps");
+    TRY(read_at(words[1], (hlc_timestamp)timestamp, &version, error));
+    puts(version->found ? shell_printable(rpc_slice(version->value)) : NO_SUCH_KEY);
+    return STATUS_OK;
+}
+
+/* A read just below a version's timestamp finds the version before it. */
+static enum status run_versions(void *arg, const struct slice *words, struct error *error) {
+    const Cairn__KvValue *version;
+    (void)arg;
+    TRY(read_at(words[1], 0, &version, error));
+    if (version->timestamp == 0) puts(NO_SUCH_KEY);
+    for (int count = 0; version->timestamp != 0 && count < VERSIONS_MAX; count++) {
+        printf("@%" PRIu64 " %s\n", version->timestamp,
+               version->found ? shell_printable(rpc_slice(version->value)) : "(deleted)");
+        enum status status = read_at(words[1], version->timestamp - 1, &version, error);
+        if (status == STATUS_CONFLICT) return STATUS_OK; /* any older ones have been collected */
+        TRY(status);
+    }
+    if (version->timestamp != 0) printf("... (more than %d)\n", VERSIONS_MAX);
+    return STATUS_OK;
+}
+
+enum status add_command(cas_function *cas, const struct slice *words, struct error *error) {
+    struct buf value = BUF_INIT;
+    TRY(shell_check_pair(words[1], words[2], error));
+    enum status status = shell.top.keys->get(NULL, words[1], &value, error);
+    struct cas_result seen = {.found = status == STATUS_OK};
+    if (seen.found) seen.old_value = arena_dup_slice(&shell.arena, buf_slice(&value));
+    buf_deinit(&value);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    const char *sum;
+    do {
+        int64_t number = 0, amount;
+        if ((seen.found && !shell_parse_integer(seen.old_value, &number)) ||
+            !shell_parse_integer(words[2], &amount) ||
+            __builtin_add_overflow(number, amount, &number))
+            return error_set(error, STATUS_INVALID, "the value or the sum is not a valid int64");
+        sum = arena_printf(&shell.arena, "%" PRId64, number);
+        TRY(cas(words[1], seen.old_value, slice_of_string(sum), &seen, error));
+    } while (seen.refused);
+    puts(sum);
+    return STATUS_OK;
+}
+
+static enum status run_add(void *arg, const struct slice *words, struct error *error) {
+    (void)arg;
+    return add_command(plain_cas, words, error);
+}
+
+const struct prompt_command version_commands[] = {
+    {"versions", 2, 2, run_versions, "versions KEY         its committed versions, newest first"},
+    {"get", 3, 3, run_get_at, "get KEY @T           its value at timestamp T"},
+    {"add", 3, 3, run_add, NULL},
+    {0},
+};

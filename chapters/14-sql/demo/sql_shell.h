@@ -1,0 +1,21 @@
+/* sql_shell.h - SQL at the shell's prompt.
+ *
+ * The prompt is a gateway with one SQL session; the catalog and the rows are keys in the servers'
+ * ranges. A transaction holds either SQL statements or key commands, never both. */
+#ifndef CAIRN_SQL_SHELL_H
+#define CAIRN_SQL_SHELL_H
+
+#include "shell.h"
+#include "sql_server_options.h"
+
+extern const struct shell_layer sql_layer;
+extern const struct prompt_command sql_shell_commands[];
+
+/* The plug-ins of the prompt and the servers. A later chapter sets them before shell_main. */
+extern const struct sql_plugin *sql_shell_plugins[SQL_PLUGINS_MAX];
+
+/* A layer's open_client and intercept. */
+void sql_shell_open(void);
+bool sql_shell_run(const char *line);
+
+#endif

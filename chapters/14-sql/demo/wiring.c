@@ -1,0 +1,16 @@
+/* wiring.c - the database after this chapter: SQL on the transactions and ranges below. */
+#include "query_commands.h"
+#include "sharding_prompt.h"
+#include "sql_cluster.h"
+#include "sql_shell.h"
+
+static int serve(int argc, char **argv) { return sharding_serve(&sql_assembly, argc, argv); }
+
+const struct shell_layer sql_layer = {
+    .below = &query_layer,
+    .title = "14: tables and rows",
+    .commands = sql_shell_commands,
+    .intercept = sql_shell_run, /* statements now run */
+    .serve = serve,             /* the ranges filter and aggregate rows */
+    .open_client = sql_shell_open,
+};
