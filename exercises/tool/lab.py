@@ -26,6 +26,11 @@ class LabTest(grading.Test):
     def limit_ms(reference_ms: float) -> int:
         return int(grading.PATIENT_MS)
 
+    def run_once(self, program: str, limit_ms: int, options: str = "", **more: str) -> tuple[bool, str]:
+        """Filling ASan's default quarantine of freed memory would take a large part of the time."""
+        passed, output = super().run_once(program, limit_ms, f"{options}:quarantine_size_mb=8", **more)
+        return passed, output
+
     def what_happened(self) -> list[str]:
         reasons = re.findall(r"^ *stopped: (.*)", self.output, re.M)
         if reasons:

@@ -62,4 +62,6 @@ class Lab(NamedTuple):
 
 
 LABS = [Lab("01-wal", "memtable.c", "the memtable"),
-        Lab("09-sharding", "range_directory.c", "the range directory")]
+        Lab("09-sharding", "range_directory.c", "the range directory"),
+        Lab("10-mvcc", "mvcc_read.c", "MVCC reads"),
+        Lab("14-sql", "sql_sorter.c", "the external sorter")]

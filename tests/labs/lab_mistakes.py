@@ -1,0 +1,56 @@
+"""Typical mistakes, as edits of the labs' second solutions: what each is, its lab, the text that it replaces and the
+replacement, the group that must fail, and what the grader must say. White space in the replaced text matches any."""
+from typing import NamedTuple
+
+
+class Mistake(NamedTuple):
+    name: str
+    lab: str
+    old: str
+    new: str
+    group: int
+    says: str
+
+
+MISTAKES = [Mistake(*fields) for fields in [
+    ("leaks nodes", "01", "mem_free(node);", "", 1, r"never freed.*src/memtable.c:\d+"),
+    ("loops forever", "01", "at = at->child[side]; } gap.after", "} gap.after", 1, r"does not end.*src/memtable.c:\d+"),
+    ("scans its end key", "01", "end.len > 0 ? BEFORE_KEY", "end.len > 0 ? AFTER_KEY", 2, "expected nothing"),
+    ("checks the limit too late", "01", "table->bytes + node_bytes(key, value) >", "table->bytes >", 3, "at most"),
+    ("reclaims one too many", "01", "freed_count < oldest_mark", "freed_count <= oldest_mark", 4, "after it was freed"),
+    ("publishes too early", "01", "atomic_store(&node->next, next); atomic_store(link, node);",
+     "atomic_store(link, node); atomic_store(&node->next, next);", 4, "a reader runs in the middle"),
+    ("reads a link twice", "01", "return gap;", "if (gap.before) gap.after = gap.before->next; return gap;",
+     4, "in the middle of a reader"),
+    ("never rotates", "01", "prng_u64(&table->prng)", "0", 5, "over the limit"),
+
+    ("does not copy the descriptor", "09", "range_descriptor_copy(range)", "range",
+     1, r"after it was freed.*src/range_directory.c:\d+"),
+    ("ignores the end of the key space", "09", "key.len == 0 ||", "", 2, r'below\(directory, "", true\)'),
+    ("accepts an equal epoch", "09", "epoch >= epoch", "epoch > epoch", 3, "is true, expected false"),
+    ("inherits any leader", "09", "&& tree->entry.range->id == successor->range->id", "", 3, "the leader of"),
+    ("is unbalanced", "09", "prng_u64(&directory->prng)", "0", 4, "over the limit"),
+    ("shifts an array", "09", "directory->count++;",
+     "static void *array[10002]; memmove(array + 1, array, directory->count++ * sizeof(void *) / 2);", 4, "over the limit"),
+
+    ("reads a neighbour", "10", "!slice_has_prefix(engine_iterator_key(points->it), prefix)", "false", 1, "mvcc_points_read.*expected"),
+    ("drops the snapshot", "10", "reader->snapshot, .flags", "NULL, .flags", 2, "reader->snapshot"),
+    ("takes its own timestamp for newer", "10", "timestamp > scan->options", "timestamp >= scan->options", 2, "newer"),
+    ("returns the oldest version", "10", "return seek(scan, &scan->prefix, false);", "return true;", 3, "reverse"),
+    ("goes on after a failure", "10", "scan->moves > 0 &&", "false &&", 4, "will fail with"),
+    ("holds the event loop", "10", "if (!reader->no_wait) scan", "scan", 4, "no_wait"),
+    ("steps over every version", "10", "assign(&scan->target, buf_slice(&scan->prefix));",
+     """do scan->moves++;
+        while (engine_iterator_next(scan->it) && slice_has_prefix(engine_iterator_key(scan->it), buf_slice(&scan->prefix)));
+        assign(&scan->target, buf_slice(&scan->prefix));""", 5, "moves per key"),
+
+    ("is unstable", "14", "a->source < b->source", "true", 1, "expected #1"),
+    ("leaks an arena", "14", "arena_deinit(&sorter->output_memory);", "", 1, r"never freed.*src/sql_sorter.c:\d+"),
+    ("borrows from a tape", "14", "stored > 0 ? NULL : memory", "NULL", 2, "freed|other text"),
+    ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT", 2, "twice its budget"),
+    ("ignores wanted", "14", "row_count / 2 > wanted", "row_count == 0", 3, "53200"),
+    ("ignores a failed read", "14", "TRY(sql_tape_next(sorter->runs[run].tape, &batch, error));",
+     "if (sql_tape_next(sorter->runs[run].tape, &batch, error)) batch = NULL;", 4, "temporary file fails"),
+    ("does not yield", "14", "return sql_exec_pause(sorter->node, 1, error);", "return STATUS_OK;", 4, "a million steps"),
+    ("merges the same rows again and again", "14", "sorter->runs[first].level + 1", "0", 5, "limit"),
+]]
