@@ -1,6 +1,6 @@
 # The tour: one story on the nodes of several chapters (tour.py).
 
-TOUR_BINS := $(filter $(foreach n,01 03 04 05 09 11 14 15,$(B)/$(n)-%),$(NODE_BINS)) $(FINAL_BINS)
+TOUR_BINS := $(filter $(foreach n,01 03 04 05 08 09 10 11 12 13 14 15,$(B)/$(n)-%),$(NODE_BINS)) $(FINAL_BINS)
 
 ## learn | make tour | run the chapters' nodes through one story and show what each can do or survive (CH=04: one of them)
 .PHONY: tour

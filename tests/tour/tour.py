@@ -4,6 +4,7 @@
     tour.py [NAME...]    all systems, or those whose names begin with one of these: 04 final
     tour.py --check      also compares the result with the table in tests/tour/README.md
 
+The story of `make run CH=NN` (growth.py) comes first. A table then compares the servers of `make node` with cairnd.
 A cell is "yes" if every answer was right, and "no" if an answer was wrong or a final refusal. After any other answer,
 such as "no leader", the step is repeated. A step that never gets a clear answer ends the tour with an error, so a slow
 machine cannot change a cell.
@@ -13,6 +14,7 @@ import sys
 import time
 from collections.abc import Callable
 
+import growth
 from systems import MISSING, SYSTEMS, System
 
 EXPECTED = "tests/tour/README.md"
@@ -196,11 +198,20 @@ def expected_table() -> list[list[str]]:
 
 def main(arguments: list[str]) -> int:
     check = arguments == ["--check"]
-    names = [name for name in SYSTEMS if check or not arguments or name.startswith(tuple(arguments))]
+    known = sorted({*growth.EPISODES, *SYSTEMS})
+    names = [name for name in known if check or not arguments or name.startswith(tuple(arguments))]
     if not all(check or any(name.startswith(word) for name in names) for word in arguments):
-        print(f"usage: tour.py [--check | NAME...]    names: {' '.join(SYSTEMS)}", file=sys.stderr)
+        print(f"usage: tour.py [--check | NAME...]    names: {' '.join(known)}", file=sys.stderr)
         return 2
-    rows = [HEADER, *map(visit, names)]
+    for name in names:
+        if name in growth.EPISODES:
+            print(f"make run CH={name[:2]}", flush=True)
+            print(growth.visit(name) + "\n", flush=True)
+    compared = [name for name in names if name in SYSTEMS]
+    if not compared:
+        return 0
+    print("The lessons' own programs (make node), beside the finished database:")
+    rows = [HEADER, *map(visit, compared)]
     print_table(rows)
     if check and rows != expected_table():
         print(f"\nFAIL the table of nodes in {EXPECTED} differs from this run", file=sys.stderr)

@@ -2,10 +2,12 @@
 #include "query_commands.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <strings.h>
 
 #include "mem.h"
 #include "sql_draw.h"
+#include "sql_lexer.h"
 #include "sql_planner.h"
 #include "sql_typo.h"
 #include "value_commands.h"
@@ -150,9 +152,30 @@ void query_show(const struct sql_catalog *catalog, struct slice step, struct sli
     arena_deinit(&line.arena);
 }
 
-bool query_line_ends_statement(const char *line) {
-    const char *last = strrchr(line, ';');
-    return last != NULL && line_is(last, ";");
+/* Whether a string begins here, in single quotes or dollar quotes. */
+static bool opens_string(struct slice text) {
+    return text.data[0] == '\'' || (text.data[0] == '$' && text.len > 1 && !isdigit(text.data[1]));
+}
+
+bool query_is_complete(struct slice text) {
+    struct arena arena;
+    struct sql_lexer lexer;
+    struct sql_token token;
+    struct sql_error error = {0};
+    if (sql_text_check(text, &error) != STATUS_OK) return true;
+    arena_init(&arena, 0);
+    sql_lexer_init(&lexer, &arena, text);
+    bool complete = false;
+    while (sql_lexer_skip_space(&lexer, &error) == STATUS_OK && lexer.at < text.len) {
+        struct slice rest = slice_from(text, lexer.at);
+        if (sql_lexer_next(&lexer, &token, &error) != STATUS_OK) {
+            complete = !opens_string(rest);
+            break;
+        }
+        complete = token.self == ';';
+    }
+    arena_deinit(&arena);
+    return complete;
 }
 
 bool query_line_is_sql(const char *line) {
@@ -162,10 +185,11 @@ bool query_line_is_sql(const char *line) {
     const char *rest = line + len + strspn(line + len, " \t");
     bool starts =
         line_is_one_word(first) ? !sql_line_is_typo(first) : strchr("(-/", *first) != NULL;
-    if (!shell_has_command(line)) return starts || query_line_ends_statement(line);
+    bool ends = strchr(line, ';') != NULL && query_is_complete(slice_of_string(line));
+    if (!shell_has_command(line)) return starts || ends;
     /* delete, merge, move, begin, commit and rollback are both commands and SQL keywords. */
-    return starts && (query_line_ends_statement(line) || strncasecmp(rest, "from ", 5) == 0 ||
-                      strncasecmp(rest, "into ", 5) == 0);
+    return starts &&
+           (ends || strncasecmp(rest, "from ", 5) == 0 || strncasecmp(rest, "into ", 5) == 0);
 }
 
 static enum status run_step(void *arg, const struct slice *words, struct error *error) {

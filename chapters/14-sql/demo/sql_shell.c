@@ -47,15 +47,12 @@ static void execute(struct slice script) {
     if (sql_session_run(session, script, &error) != STATUS_OK) sql_printer_error(&printer, &error);
 }
 
-/* Reads on to a line that ends with a semicolon outside a $$ function body. It stops collecting
- * above SCRIPT_BYTES_MAX. */
+/* Reads lines until the statement ends. It stops collecting above SCRIPT_BYTES_MAX. */
 static void read_script(const char *line, struct buf *script) {
-    bool in_body = false;
     for (; line != NULL; line = shell_read(line_editor_read, "  -> ")) {
         if (script->len <= SCRIPT_BYTES_MAX) buf_printf(script, "%s\n", line);
-        for (const char *at = line; (at = strstr(at, "$$")) != NULL; at += 2)
-            in_body = !in_body;
-        if (!in_body && query_line_ends_statement(line)) return;
+        if (strchr(line, ';') == NULL) continue;
+        if (script->len > SCRIPT_BYTES_MAX || query_is_complete(buf_slice(script))) return;
     }
 }
 
@@ -80,8 +77,8 @@ static bool uses_keys(const char *line) {
 }
 
 bool sql_shell_run(const char *line) {
-    static const char mixed[] =
-        "INVALID: a transaction cannot mix SQL and key commands; type commit or rollback first";
+    static const char mixed[] = "INVALID: a transaction cannot mix SQL and key commands; "
+                                "first type commit or rollback, without a semicolon";
     bool in_block = sql_session_transaction_status(session) != 'I';
     if (strncmp(line + strspn(line, " \t"), "--", 2) == 0) return true; /* a comment */
     if (query_line_is_sql(line)) {
