@@ -13,9 +13,9 @@ from challenge_files import find_challenge, solved, write_sources
 from chapter import BUILD, Chapter, Trouble
 from handout import CLASSROOM, add_module, handout_files
 from overlay import build_reference
-from project import Options, number
 from project_build import REQUIRED_STAGES, STAGES, build_support, reference
 from project_grade import STAGE_WITHOUT_RESTARTS
+from project_options import Options, number
 
 # The tests of a stage's subject get most of its points. Those that pass with little or none of its work get few.
 DEFAULT_WEIGHT = 10

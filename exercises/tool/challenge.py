@@ -16,10 +16,10 @@ from typing import Any
 from challenge_files import BASE_STAGE, FOLDER, Challenge, all_challenges, find_challenge, solved, write_sources
 from challenge_score import Score, describe_targets, render, show
 from chapter import Trouble
-from project import Options, number, print_failure, source_argument
 from project_build import WORK, build_program, build_support, page_of
-from project_explain import explain
 from project_grade import Scenario, list_scenarios, run_scenario, seeds_of
+from project_options import Options, number, run_command, source_argument
+from project_report import explain, print_failure
 from project_steps import SOURCES, fingerprint, load_marks, save_marks
 
 Result = dict[str, Any]  # of one test
@@ -200,18 +200,18 @@ def hint(name: str) -> None:
     save_marks(marks)
 
 
-def main(*arguments: str) -> int:
-    options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
+def run(options: Options) -> int:
     try:
         return grade(find_challenge(options["NAME"]), options) if "NAME" in options else list_challenges(options)
     except (Trouble, OSError) as error:
-        if options.get("JSON") == "1":
-            print(json.dumps({"challenge": options.get("NAME"), "passed": False, "error": str(error)}, indent=2))
-        else:
-            print(error, file=sys.stderr)
+        if options.get("JSON") != "1":
+            raise
+        print(json.dumps({"challenge": options.get("NAME"), "passed": False, "error": str(error)}, indent=2))
         return 1
-    except KeyboardInterrupt:
-        return 130
+
+
+def main(*arguments: str) -> int:
+    return run_command(run, arguments)
 
 
 if __name__ == "__main__":

@@ -20,7 +20,8 @@ from project_snippets import Sources
 FOLDER = PROJECT / "challenges"
 BASE_STAGE = REQUIRED_STAGES[-1]  # solutions are changes to its reference
 CONTEXT_LINES = 3
-ENTRY = re.compile(r"= (?P<name>[a-z-]+): (?P<title>.+)\n(?P<cause>.+)\n! (?P<test>\S+): (?P<symptom>.+)\n"
+ENTRY = re.compile(r"= (?P<name>[a-z-]+): (?P<title>.+)\n(?P<cause>.+)\n"
+                   r"! (?P<test>\S+), (?P<kind>\S+): (?P<symptom>.+)\n"
                    r"(?P<edits>(?:@ .+\n(?:- .+\n\+.*\n)+)+)")
 # Reports are optional, so the grader must catch a wrong variant without them.
 WITHOUT_REPORTS = [("raft.c", "report_raft(", "(void)("), ("store.c", "report_applied(", "(void)(")]
@@ -31,6 +32,7 @@ class Mistake(NamedTuple):
     title: str
     cause: str
     test: str  # that catches it
+    kind: str  # of that failure; see project_trace.py
     symptom: str  # the first sentence of that test's message
     edits: list[Edit]  # of the solution
 
@@ -80,8 +82,8 @@ class Challenge:
             edits = [(file, old, new.strip())
                      for file, pairs in re.findall(r"^@ (.+)\n((?:[-+].*\n)+)", entry["edits"], re.M)
                      for old, new in re.findall(r"^- (.+)\n\+(.*)", pairs, re.M)]
-            mistakes.append(Mistake(entry["name"], entry["title"], entry["cause"], entry["test"], entry["symptom"],
-                                    edits))
+            mistakes.append(Mistake(entry["name"], entry["title"], entry["cause"], entry["test"], entry["kind"],
+                                    entry["symptom"], edits))
         return mistakes
 
     def find_mistake(self, name: str) -> Mistake:

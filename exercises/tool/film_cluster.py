@@ -9,49 +9,20 @@ import collections
 import json
 import re
 from dataclasses import dataclass, field
-from typing import Any, Iterator, NamedTuple, Sequence
+from typing import Any, Hashable, Iterator, Sequence
 
-from film_panels import Line, Panels, changes, logged_text
+from film_panels import Panels, changes, logged_text
+from project_calls import Calls
 from project_events import CLIENT_IDS, Event, Run
-from project_labels import Sources, content_of, duration, fate_of, is_visible, name_of
+from project_labels import Sources, content_of, describe, duration, fate_of, is_visible, name_of
 from project_record import Frames
+from project_trace import FAULTS, Exchange, Line, exchanges_in
 
-FAULTS = ("crash", "start", "cut", "heal", "fault")
-CHANGES_KEPT, ROUND_EVENTS_MAX, BRANCHES_SHOWN, BYTES_SHOWN = 300, 16, 80, 32
+CHANGES_KEPT, ROUND_EVENTS_MAX, SECTORS_SHOWN, BYTES_SHOWN = 300, 16, 6, 32
 OTHERS_IN_A_GAP, OTHERS_IN_A_FILM = 150, 1500
 Row = dict[str, Any]
+Code = list[list[object]]  # for each line: its function, place and text, and in a call tree its depth
 Position = tuple[int, int, float, int]
-
-
-class Exchange(NamedTuple):
-    """A client's request and its outcome, with the positions of their lines in the trace."""
-    sent: int
-    ended: int | None
-    client: int
-    node: int
-    request: str
-    reply: str | None
-    failure: str  # why there is no reply
-
-
-def exchanges_in(trace: Sequence[Line], clients: str = r"\d+") -> list[Exchange]:
-    """`clients` is a pattern for their numbers."""
-    begins = re.compile(rf'client ({clients}) sends "(.*)" to node \d+').fullmatch
-    ends = re.compile(rf'client ({clients}), node \d+: ".*?" -> (.*?)( after \d+ ms)?').fullmatch
-    found: list[Exchange] = []
-    waiting: dict[str, int] = {}
-    for at, (kind, _, node, _, text) in enumerate(trace):
-        if kind == "send" and (sent := begins(text)):
-            waiting[sent[1]] = len(found)
-            found.append(Exchange(at, None, int(sent[1]), node, sent[2], None, ""))
-        elif kind in ("reply", "unknown", "detail"):
-            end = ends(text)
-            if end and end[1] in waiting:
-                index = waiting.pop(end[1])
-                is_quoted = end[2].startswith('"') and end[3]  # the client of stage 9 describes its replies instead
-                reply = end[2][1:-1] if is_quoted else None if end[3] or kind == "unknown" else end[2]
-                found[index] = found[index]._replace(ended=at, reply=reply, failure=end[2] * (reply is None))
-    return found
 
 
 @dataclass
@@ -62,12 +33,13 @@ class Selection:
     unfolded: set[Event] = field(default_factory=set)  # always alone
     marks: dict[Event, str] = field(default_factory=dict)
     needed: set[Event] | None = None  # of a film of one request, which leaves out all other events
+    unbroken_us: range = range(0)  # the other events of this time are gathered before it
 
 
 def sync_of(write: Event) -> Event | None:
     """The sync that directly follows a write. The two share a row."""
-    sync = next(iter(write.effects), None) if write.kind == "disk" and write.text.startswith("write") else None
-    return sync if sync and not sync.fate and sync.text == f"sync {write.text.rpartition(' of ')[2]}" else None
+    sync = next(iter(write.effects), None) if write.operation == "write" else None
+    return sync if sync and not sync.fate and (sync.operation, sync.path) == ("sync", write.path) else None
 
 
 class Replay:
@@ -75,7 +47,8 @@ class Replay:
 
     def __init__(self, run: Run, sources: Sources, exchanges: list[Exchange]) -> None:
         self.run, self.sources = run, sources
-        self.listings: dict[tuple[int, ...], list[list[str]]] = {}
+        self.listings: dict[Hashable, Code] = {}
+        self.calls = Calls(run, sources)
         requests = {(each.line, each.node): each for each in run.events if each.is_request}
         self.requests = {each.sent: request for each in exchanges
                          if (request := requests.get((each.sent + 1, CLIENT_IDS + each.client)))}
@@ -84,26 +57,32 @@ class Replay:
             if exchange.reply is not None and (reply := run.reply_to(self.requests[exchange.sent])) and not reply.word:
                 reply.text = exchange.reply
 
-    def code(self, lists: Sequence[Frames], is_path: bool = False) -> list[list[str]]:
-        """Of one stack, or of the paths of one handler. Many events have the same ones."""
-        key = (is_path, *map(id, lists))
+    def code(self, stack: Frames) -> Code:
+        """Many events have the same stack."""
+        if stack not in self.listings:
+            self.listings[stack] = [[each.function, each.place, self.sources.statement(each)] for each in stack]
+        return self.listings[stack]
+
+    def call_tree(self, handler: Event) -> Code:
+        key = tuple(map(id, handler.ran))
         if key not in self.listings:
-            frames = self.sources.decisions(lists)[:BRANCHES_SHOWN] if is_path else lists[0]
-            self.listings[key] = [[each.function, each.place, self.sources.statement(each)] for each in frames]
+            lines = [(depth, line) for root in self.calls.tree(handler.ran) for depth, line in root.outline()
+                     if depth == 0 or not self.sources.is_utility(line.function)]
+            self.listings[key] = [[each.function, each.place, self.sources.statement(each), depth]
+                                  for depth, each in lines]
         return self.listings[key]
 
     def row(self, event: Event, client_lane: int) -> Row:
         row: Row = {"kind": event.kind, "node": min(event.node, client_lane), "at_ns": event.us * 1000,
-                    "number": event.number, "stack": self.code([event.stack]), "fate": fate_of(event),
+                    "number": event.number, "stack": self.code(event.stack), "fate": fate_of(event),
                     "summary": f"{event.repeats} times" * (event.repeats > 1)}
         handler = event
         if event.kind == "message":
             is_text = event.is_request or event.is_reply
-            outcome = f"arrives after {duration(event.delay_us)}" if event.has_arrived else (
-                f"is {row['fate'] or 'on its way'}")
+            outcome = f"arrives after {duration(event.delay_us)}" if event.has_arrived else f"is {row['fate']}"
             row.update(to=min(event.peer, client_lane), word=event.word or event.text or content_of(event),
                        detail=event.text * bool(event.word), lost=event.fate == "lost",
-                       held=event.fate == "held",
+                       held=event.fate in ("held", "on its way"),
                        own=event.stack.index(event.label[0]) if event.label else 0,
                        says=f"{name_of(event.node)} sends {content_of(event)} to {name_of(event.peer)}; it {outcome}",
                        bytes="" if is_text else f"{event.length} bytes: {event.data[:BYTES_SHOWN].hex(' ')}" +
@@ -113,17 +92,35 @@ class Replay:
         elif event.kind == "timer":
             row.update(word=f"timer {event.word}".strip(), says=f"a timer of node {event.node} fires" +
                        f" after {duration(event.delay_us)}" * (event.delay_us > 0))
+        elif event.kind == "apply":
+            row.update(word=f"applies {event.entry}", detail=event.text, says=describe(event))
+        elif event.kind == "boot":
+            row.update(word="node_start", says=describe(event))
         else:
-            text = event.text + ", sync" * bool(sync_of(event))
+            text = f"{event.text}, sync" if sync_of(event) else event.text
+            outcome = f" ({row['fate']})" if event.fate else ""
             row.update(word=re.sub(r" at \d+ of ", " to ", text).replace("data/", ""), lost=bool(event.fate),
-                       says=f"on the disk of node {event.node}: {text}" + f" ({row['fate']})" * bool(event.fate))
-        row["ran"] = self.code(handler.ran, is_path=True)
+                       says=f"in the files of node {event.node}: {text}{outcome}",
+                       syncs=bool(sync_of(event)) or event.operation in ("sync", "sync-start"),
+                       sectors=event.sectors if len(event.sectors) <= SECTORS_SHOWN else ())
+        row["ran"] = self.call_tree(handler)
         return row
+
+
+def unusual_rounds(rounds: dict[Event, Event]) -> set[Event]:
+    """Those that replace a file, or have a message other than their request and its most common answer."""
+    answers: dict[str, collections.Counter[str]] = collections.defaultdict(collections.Counter)
+    for event, first in rounds.items():
+        if event.kind == "message" and event.node != first.node:
+            answers[first.word][event.word] += 1
+    usual = {request: counts.most_common(1)[0][0] for request, counts in answers.items()}
+    return {first for event, first in rounds.items() if event.operation in ("create", "rename", "remove") or
+            event.kind == "message" and event.word not in (first.word, usual.get(first.word))}
 
 
 def find_rounds(events: list[Event]) -> dict[Event, Event]:
     """Leads from each event of a round to the round's first message. A round is a message to all peers in a group,
-    the answers to it, and the disk operations on the way."""
+    the answers to it, and the disk operations on the way. An unusual one is left out, so it is never folded."""
     peers: dict[tuple[object, ...], list[Event]] = collections.defaultdict(list)
     for event in (each for each in events if each.is_within_group):
         peers[event.node, event.us, event.label[:1], event.word].append(event)
@@ -138,7 +135,10 @@ def find_rounds(events: list[Event]) -> dict[Event, Event]:
         if first and sizes[first] < ROUND_EVENTS_MAX:
             rounds[event] = first
             sizes[first] += 1
-    return rounds
+        elif event.is_echo and origin in rounds:
+            rounds[event] = rounds[origin]
+    unusual = unusual_rounds(rounds)
+    return {event: first for event, first in rounds.items() if first not in unusual}
 
 
 def counted(count: int, noun: str) -> str:
@@ -147,9 +147,8 @@ def counted(count: int, noun: str) -> str:
 
 def fold_round(rows: list[Row]) -> Row:
     messages = [row for row in rows if row["kind"] == "message"] or rows
-    syncs = sum(row["kind"] == "disk" and bool(re.search(r"(^|, |start a )sync", row["word"])) for row in rows)
-    faults = collections.Counter("lost" if row.get("lost") else "held up" for row in messages
-                                 if row.get("lost") or row.get("held"))
+    syncs = sum(row.get("syncs", False) for row in rows)
+    faults = collections.Counter(row["fate"] for row in messages if row.get("lost") or row.get("held"))
     parts = [counted(len(messages), "message"), *[counted(syncs, "sync")] * (syncs > 0)]
     words = ", ".join(dict.fromkeys(row["word"] for row in messages))
     return {"kind": "round", "node": messages[0]["node"], "at_ns": rows[0]["at_ns"], "nodes": rows[-1]["nodes"],
@@ -175,16 +174,15 @@ class Builder:
         self.logged = {each.line: each for each in replay.run.events if each.kind == "log"} if replay else {}
         self.rows_of_lines: dict[int, Row] = dict(list(changes(trace))[-CHANGES_KEPT:])
         self.shown_lines = set(selection.lines)
-        for at, (kind, _, node, _, text) in enumerate(trace):
+        for at, (kind, _, node, _, text, _) in enumerate(trace):
             if kind in (*FAULTS, "disk") or at in selection.lines and at not in self.rows_of_lines:
                 says = selection.lines.get(at, text)
-                self.rows_of_lines[at] = {"kind": "fault" if kind in (*FAULTS, "disk") else "note", "node": node,
-                                          "says": f"node {node}: {says}" if kind == "disk" else says}
+                self.rows_of_lines[at] = {"kind": "fault" if kind in ("crash", "cut", "fault", "disk") else "note",
+                                          "node": node, "says": f"node {node}: {says}" if kind == "disk" else says}
             if kind == "log" and (at in self.logged or at in selection.lines):
                 self.rows_of_lines[at] = {"kind": "log", "node": node, "word": logged_text(node, text),
                                           "says": f"node {node} logs: {logged_text(node, text)}"}
-        clients = re.findall(r"^client (\d+)", "\n".join(trace[at][4] for at in selection.lines), re.M)
-        for exchange in exchanges_in(trace, "|".join(clients)) if clients else []:
+        for exchange in exchanges_in(trace):
             if {exchange.sent, exchange.ended} & self.shown_lines:
                 self.add_exchange(exchange)
 
@@ -209,12 +207,13 @@ class Builder:
 
     def in_order(self) -> list[tuple[Position, int | Event]]:
         """Lines and events. A node reports at the end of its turn; the report moves before what it did in that turn."""
-        events = [each for each in self.replay.run.events if is_visible(each) and not (
-            each.causes and sync_of(each.causes[0]) is each)] if self.replay else []
+        recorded = self.replay.run.events if self.replay else []
+        syncs = set(map(sync_of, recorded))
+        events = [each for each in recorded if (is_visible(each) or each in self.selection.marks) and each not in syncs]
         began = {(each.node, each.us): (each.line, 0, each.order - 0.5) for each in reversed(events)
                  if each.kind != "timer"}
         items: list[tuple[Position, int | Event]] = [((each.line, 0, each.order, 0), each) for each in events]
-        for at, (kind, _, node, _, _) in enumerate(self.trace):
+        for at, (kind, _, node, *_) in enumerate(self.trace):
             if at in self.rows_of_lines or kind in ("state", "log", "links"):
                 own = (at, 1, 0.0)
                 items.append(((*min(own, began.get((node, self.line_us.get(at, 0)), own) if kind == "state" else own),
@@ -235,13 +234,15 @@ class Builder:
                 panels.observe(self.trace[item])
                 if row := self.rows_of_lines.get(item):
                     if self.replay and (logged := self.logged.get(item)):
-                        row.update(number=logged.number, stack=self.replay.code([logged.stack]))
+                        row.update(number=logged.number, stack=self.replay.code(logged.stack))
                     us = self.line_us.get(item, self.trace[item][1] * 1000)
                     yield {**row, "at_ns": us * 1000, "nodes": panels.nodes}, None, item in self.shown_lines
             elif item.kind == "report":
                 panels.observe_log(item.node, item.text)
             elif self.replay:
                 event = item.causes[0] if item.kind == "receipt" else item
+                if event.kind == "apply":
+                    panels.update(event.node, applied=event.entry)
                 is_shown = event in chosen.shown or event in chosen.unfolded or event in chosen.marks
                 if is_shown or chosen.needed is None:
                     row = {**self.replay.row(event, self.client), "nodes": panels.nodes,
@@ -270,6 +271,9 @@ class Builder:
             row = fold_round([row for row, _ in group]) if len(group) > 1 else group[0][0]
             if not any(is_shown for _, is_shown in group):
                 others.append(row)
+                continue
+            if row.get("at_ns", 0) // 1000 in self.selection.unbroken_us:
+                result.append(row)
                 continue
             if others and self.selection.needed is None:
                 result.append(fold_others(others[::-1], max(9, min(OTHERS_IN_A_GAP, room))))
@@ -304,6 +308,6 @@ def failure_rows(trace: Sequence[Line], node_count: int, selection: Selection, r
     """Adds the verdict, in the lane of the node that broke a rule."""
     rows = Builder(trace, node_count, selection, replay).folded()
     panels = rows[-1]["nodes"] if rows else Panels(node_count).nodes
-    culprit = next((node for kind, _, node, _, _ in trace if kind == "rule"), 0)
+    culprit = next((line.node for line in trace if line.kind == "rule"), 0)
     at_ns = max([trace[-1][1] * 10**6 if trace else 0, *(row["at_ns"] for row in rows[-1:])])
     return [*rows, {"kind": "end", "node": culprit, "says": title, "at_ns": at_ns, "nodes": panels}]

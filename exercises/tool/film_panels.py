@@ -12,8 +12,9 @@ from __future__ import annotations
 import re
 from typing import Any, Iterator, Sequence
 
+from project_trace import Line
+
 LINES_SHOWN, LINE_MAX = 3, 160
-Line = tuple[str, int, int, str, str]  # kind, ms, node, topic and text
 Links = set[tuple[int, int]]
 Panel = dict[str, Any]
 
@@ -34,7 +35,7 @@ class Panels:
         self.nodes = [*self.nodes[:node - 1], {**kept, **fields}, *self.nodes[node:]]
 
     def observe(self, line: Line) -> None:
-        kind, ms, node, _, text = line
+        kind, ms, node, _, text = line[:5]
         if kind == "links":
             cut = {(int(sender), int(to)) for sender, to in re.findall(r"(\d+)>(\d+)", text)}
             for each in range(1, len(self.nodes) + 1):
@@ -45,7 +46,7 @@ class Panels:
             reported = [key for key in self.nodes[node - 1] if key not in ("cut", "lines")]
             self.update(node, reported, up=kind == "start", role="running" if kind == "start" else "off")
         elif kind == "state" and self.nodes[node - 1]["up"]:
-            report = dict(re.findall(r"(\w+)=(\w+)", text))  # a zero means "none" or "not reported"
+            report = {key: word for key, word in line.fields.items() if key != "us"}  # 0: none, or not reported
             self.update(node, list(report),
                         **{key: word for key, word in report.items() if word != "0" or key == "term"})
         elif kind == "log":
@@ -57,9 +58,10 @@ class Panels:
         if node == 0:
             for each in range(1, len(self.nodes) + 1):
                 self.update(each, ("log", "start"))
-        elif self.nodes[node - 1]["up"] and text != "0 0":
-            commit, start, *terms = map(int, text.split())
-            self.update(node, commit=commit, start=start, last=start + len(terms), log=[[term] for term in terms])
+        elif self.nodes[node - 1]["up"] and not text.endswith(" 0 0"):
+            applied, commit, start, *terms = map(int, text.split())
+            self.update(node, applied=applied, commit=commit, start=start, last=start + len(terms),
+                        log=[[term] for term in terms])
 
 
 def describe_links(node: int, cut: Links) -> Iterator[str]:
@@ -89,9 +91,11 @@ def describe_change(node: int, old: tuple[str, ...], new: tuple[str, ...]) -> tu
 def changes(events: Sequence[Line]) -> Iterator[tuple[int, dict[str, Any]]]:
     """An event for each report of another role, term or vote, with its position."""
     last: dict[int, tuple[str, ...]] = {}
-    for at, (kind, _, node, _, text) in enumerate(events):
-        if kind == "state" and (report := re.match(r"role=(\w+) term=(\d+)(?: vote=(\d+))?", text)):
-            old, last[node] = last.get(node, ("follower", "0", "0")), report.groups("0")
+    for at, line in enumerate(events):
+        if line.kind == "state":
+            node = line.node
+            old = last.get(node, ("follower", "0", "0"))
+            last[node] = tuple(line.fields.get(name, "0") for name in ("role", "term", "vote"))
             if old != last[node]:
                 says, word = describe_change(node, old, last[node])
                 yield at, {"kind": "role", "node": node, "says": f"node {node} {says}", "word": word}

@@ -51,6 +51,13 @@ def arrow(start: float, end: float, y: float, row: Row) -> str:
     return f'<path d="M{start:.0f} {y}H{end:.0f}m{-8 * way} -5l{8 * way} 5l{-8 * way} 5"/>'
 
 
+def sectors(y: float, where: str, states: list[str]) -> str:
+    left = WIDTH * 3 / 4 - 48 * max(0, len(states) - 2)
+    boxes = [label(left + 48 * at, y, state, "box" if state == "data" else "box bad")
+             for at, state in enumerate(states)]
+    return label(left - 76, y, where, "") + "".join(boxes)
+
+
 def draw_row(row: Row, places: dict[int, float], y: float) -> tuple[str, int]:
     """Its markup and its height."""
     if is_band(row):
@@ -67,7 +74,11 @@ def draw_row(row: Row, places: dict[int, float], y: float) -> tuple[str, int]:
         return (label(x, y + 2, f"round: {text}", "") + f'<rect class="bar" x="{min(ends):.0f}" y="{y + 21}" '
                 f'width="{max(ends) - min(ends):.0f}" height="7" rx="3"/>', 33)
     classes = "role bold" if row["kind"] == "role" else "box" + " bad" * bool(fate)
-    return label(x, y + 4, text, classes, 0 if row["kind"] == "disk" else 8), 25
+    markup = label(x, y + 4, text, classes, 0 if row["kind"] == "disk" else 8)
+    if states := row.get("sectors"):
+        cached = ["data"] * len(states)
+        return markup + sectors(y + 26, "page cache", cached) + sectors(y + 46, "reaches disk", states), 68
+    return markup, 25
 
 
 def still(shot: film.Film) -> str:

@@ -11,8 +11,8 @@ import sys
 from pathlib import Path
 
 from chapter import BUILD, Trouble
-from project import Options
 from project_build import PROJECT
+from project_options import Options
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"

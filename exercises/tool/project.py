@@ -1,129 +1,93 @@
 """`make project`, `project-run`, `project-take`, and `hint` with STAGE=. See exercises/project/README.md."""
 from __future__ import annotations
 
-import contextlib
-import io
+import collections
+import functools
 import itertools
 import json
 import re
-import shlex
-import shutil
 import sys
 import textwrap
 from dataclasses import asdict
 from pathlib import Path
-from typing import Any
+from typing import Any, Optional
 
+import project_film
 import project_run
 import project_steps
-from chapter import BUILD, DEBUG_COMMAND, Trouble
-from project_build import REQUIRED_STAGES, STAGES, WORK, build_program, build_support, page_of, write_reference
-from project_explain import explain
-from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, format_rounds, list_scenarios,
-                           read_trace, run_scenario, seeds_of)
-from project_mistakes import apply_edits, find_mistake
-from project_replay import add_replay
-from project_steps import SOURCES, Checkpoint, Step, describe_next, describe_repair, steps_of, tests_of
+from chapter import Trouble
+from film_cluster import counted
+from project_build import REQUIRED_STAGES, WORK, page_of, write_reference
+from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_scenario,
+                           run_seed, seeds_of)
+from project_mistakes import symptom_of
+from project_options import (Options, build, number, run_command, select, select_mistake, source_argument, stage_of,
+                             step_of)
+from project_report import explain, print_failure
+from project_steps import SOURCES, Checkpoint, Step, describe_next, describe_repair, step_of_test, steps_of
+from project_trace import RUNAWAYS, last_line, read_trace
 
-Options = dict[str, str]
+Outcomes = dict[Scenario, Optional[Failure]]
 LOG_LINES_SHOWN = 20
 STAGE_WITH_PSQL = 9
 
 
-def number(name: str, text: str, low: int, high: int) -> int:
-    if not re.fullmatch(r"[0-9]{1,19}", text) or not low <= int(text) <= high:
-        raise Trouble(f"{name}= must be a number from {low} to {high}.")
-    return int(text)
+def smallest_failure(outcomes: Outcomes) -> Scenario:
+    """Of the tests that fail in the same way as the first, the one with the fewest nodes and the shortest run. Steps
+    that seem unwritten are left out."""
+    failures = {test: failure for test, failure in outcomes.items() if failure}
+    first = next(iter(failures))
+    steps = {test: step_of_test(test.stage, test.name).number for test in outcomes if test.stage == first.stage}
+    reached = max(step for test, step in steps.items() if test == first or test not in failures)
+    alike = [test for test, step in steps.items()
+             if test in failures and step <= reached and failures[test].kind == failures[first].kind]
+    return min(alike, key=lambda test: (test.nodes, Path(failures[test].trace).stat().st_size))
 
 
-def stage_of(options: Options) -> int:
-    return number("STAGE", options.get("STAGE", ""), 1, len(STAGES))
+def run_test(program: Path, scenario: Scenario, seeds: list[int], rounds: list[int] | None,
+             totals: collections.Counter[str]) -> Failure | None:
+    """Adds the counts of the runs that pass to `totals`."""
+    for seed in seeds:
+        if failure := run_seed(program, scenario, seed, rounds):
+            return failure
+        end = last_line(program.with_name(f"{scenario.name}.trace"))
+        totals.update({name: end.number(name) for name in end.fields}, run=1)
+    return None
 
 
-def step_of(options: Options) -> Step | None:
-    if "STEP" not in options:
-        return None
-    steps = steps_of(stage_of(options))
-    return steps[number("STEP", options["STEP"], 1, len(steps)) - 1]
-
-
-def build(options: Options, stage: int, name: str) -> Path:
-    folder, step = Path(options.get("SRC", SOURCES)).expanduser(), step_of(options)
-    build_support()
-    if options.get("SRC") == "reference":
-        folder = WORK / f"reference-{stage}"
-        shutil.rmtree(folder, ignore_errors=True)
-        write_reference(stage, folder, step.number if step else None)
-        if "MISTAKE" in options:
-            apply_edits(folder, find_mistake(stage, options["MISTAKE"]).edits)
-            with contextlib.redirect_stderr(io.StringIO()):  # an edit may leave a variable unused
-                return build_program(folder, name)
-    return build_program(folder, name)
-
-
-def source_argument(options: Options) -> str:
-    if "MISTAKE" in options:
-        return f" MISTAKE={options['MISTAKE']}"
-    return f" SRC={shlex.quote(options['SRC'])}" if "SRC" in options else ""
-
-
-def film_command(options: Options, scenario: Scenario, seed: int, rounds: list[int] | None) -> str:
-    """Repeats one run with `make film`."""
-    owner = f"NAME={options['NAME']}" if "NAME" in options else f"STAGE={scenario.stage}"
-    step = f" STEP={options['STEP']}" if "STEP" in options and options.get("SRC") == "reference" else ""
-    variant = " VARIANT=asan" * (Path(BUILD).name == "asan")
-    return (f"make film {owner}{step} TEST={scenario.name} SEED={seed}" +
-            ("" if rounds is None else f" ROUNDS={format_rounds(rounds)}") + source_argument(options) + variant)
-
-
-def print_failure(program: Path, scenario: Scenario, failure: Failure, options: Options, command: str,
-                  page: Path) -> None:
-    rounds = "" if failure.rounds is None else format_rounds(failure.rounds)
-    again = f"{command} TEST={scenario.name} SEED={failure.seed}"
-    replay = film_command(options, scenario, failure.seed, failure.rounds)
-    messages = [line for title, lines in add_replay(program, scenario, failure, replay).items() if lines
-                for line in ("", f"{title}:", *lines)]
-    shrunk = failure.evidence[:bool(failure.evidence and failure.evidence[0])]  # a remark on the history
-    lines = ["", *(textwrap.fill(line, 110) for line in failure.message.splitlines()), "", *failure.history, *shrunk,
-             *messages, *failure.evidence[len(shrunk):], "",
-             f"again: {again}{rounds and f' ROUNDS={rounds}'}{source_argument(options)}",
-             f"debug: {DEBUG_COMMAND} {program} {scenario.name} {failure.seed}{rounds and f' /dev/stdout {rounds}'}",
-             f"event: {replay} AT=number",
-             f"trace: {failure.trace}", f"film:  {failure.film}", f"read:  {page}", ""]
-    print(textwrap.indent("\n".join(lines), "     "), flush=True)
-
-
-def select(options: Options, known: list[Scenario]) -> list[Scenario]:
-    if step := step_of(options):
-        if step.checkpoint:
-            raise Trouble(f"{step.name.capitalize()} ends in a checkpoint, which is not graded.")
-        names = tests_of(step, [scenario.name for scenario in known])
-        known = [scenario for scenario in known if scenario.name in names]
-    selected = [scenario for scenario in known if options.get("TEST", scenario.name) == scenario.name]
-    if not selected:
-        raise Trouble(f"TEST= must be one of: {', '.join(scenario.name for scenario in known)}.")
-    return selected
-
-
-def run_tests(options: Options, program: Path, selected: list[Scenario],
-              first_seeds: list[int]) -> list[dict[str, Any]]:
-    results: list[dict[str, Any]] = []
+def run_tests(options: Options, program: Path, selected: list[Scenario], first_seeds: list[int],
+              totals: collections.Counter[str]) -> list[dict[str, Any]]:
+    is_json = options.get("JSON") == "1"
     rounds = [number("ROUNDS", word, 0, 1000) for word in options["ROUNDS"].split(",")] if "ROUNDS" in options else None
-    for scenario in selected:
-        seeds = seeds_of(scenario, first_seeds) if rounds is None else first_seeds
-        failure = run_scenario(program, scenario, seeds, rounds)
-        is_first = all(result["passed"] for result in results)
-        if failure and is_first:
-            failure = explain(program, scenario, failure)
-        if options.get("JSON") != "1":
-            print(f"{'FAIL' if failure else 'ok  '} {scenario.stage} {scenario.name:18} {scenario.requirement}",
-                  flush=True)
-            if failure and is_first:
-                print_failure(program, scenario, failure, options, f"make project STAGE={scenario.stage}",
-                              page_of(scenario.stage))
-        results.append({"stage": scenario.stage, "name": scenario.name, "requirement": scenario.requirement,
-                        "seeds": seeds, "passed": not failure, "failure": asdict(failure) if failure else None})
-    return results
+    seeds = {test: seeds_of(test, first_seeds) if rounds is None else first_seeds for test in selected}
+    outcomes: Outcomes = {}
+    for test in selected:
+        failure = outcomes[test] = run_test(program, test, seeds[test], rounds, totals)
+        if is_json:
+            continue
+        print(f"{'FAIL' if failure else 'ok  '} {test.stage} {test.name:18} {test.requirement}", flush=True)
+        if failure and len(selected) > 1:
+            print(f"       {textwrap.shorten(symptom_of(failure.message), 110)}", flush=True)
+        if failure and failure.kind in RUNAWAYS:
+            break
+    explained = None
+    if failures := {test: failure for test, failure in outcomes.items() if failure}:
+        explained = test = next(iter(failures)) if is_json else smallest_failure(outcomes)
+        failure = outcomes[test] = explain(program, test, failures[test])
+        if not is_json:
+            if len(selected) > 1:
+                print(f"\nThe {'smallest ' if len(failures) > 1 else ''}failing test is `{test.name}`:")
+            print_failure(program, test, failure, options, f"make project STAGE={test.stage}", page_of(test.stage))
+    return [{"stage": test.stage, "name": test.name, "requirement": test.requirement, "seeds": seeds[test],
+             "passed": not failure, "explained": test == explained, "failure": asdict(failure) if failure else None}
+            for test, failure in outcomes.items()]
+
+
+def describe_survival(totals: collections.Counter[str]) -> str:
+    nouns = {"crash": "power cut", "cut": "network partition", "fault": "other fault"}
+    faults = [counted(totals[name], noun) for name, noun in nouns.items() if totals[name]]
+    survived = f", and survived {', '.join(faults)}" if faults else ""
+    return f"In {counted(totals['run'], 'run')}, your program got {totals['send']:,} requests{survived}."
 
 
 def record_results(options: Options, known: list[Scenario], results: list[dict[str, Any]]) -> str:
@@ -136,7 +100,7 @@ def record_results(options: Options, known: list[Scenario], results: list[dict[s
             verdicts[stage] = project_steps.record(stage, tests, verdicts[stage])
     stage = next((result["stage"] for result in results if not result["passed"]), max(verdicts))
     step = step_of(options)
-    failed = next((result for result in results if not result["passed"]), None)
+    failed = next((result for result in results if result["explained"]), None)
     if failed and (advice := describe_repair(stage, failed["name"], failed["failure"]["step"], verdicts[stage])):
         return advice
     return describe_next(stage, verdicts[stage], after=step.number - 1 if step else 0)
@@ -159,19 +123,8 @@ def show_checkpoint(options: Options, step: Step, checkpoint: Checkpoint, seed: 
     print(describe_next(step.stage, {}, after=step.number))
 
 
-def select_mistake(options: Options) -> None:
-    """MISTAKE= stands for the reference with that mistake, and for the test that catches it."""
-    mistake = find_mistake(stage_of(options), options["MISTAKE"])
-    if "SRC" in options or "STEP" in options:
-        raise Trouble("MISTAKE= runs the whole stage's reference, so it takes neither SRC= nor STEP=.")
-    options["SRC"] = "reference"
-    if mistake.test:
-        options.setdefault("TEST", mistake.test)
-    if options.get("JSON") != "1":
-        print(textwrap.fill(f"{mistake.title}. {mistake.cause}", 110), end="\n\n")
-
-
-def grade(options: Options) -> int:
+def grade(options: Options, advises: bool = True) -> int:
+    """`advises`: whether to go on with the earlier stages and the next step."""
     if "ROUNDS" in options and "TEST" not in options:
         raise Trouble("ROUNDS= replays a part of one test, so it needs TEST=.")
     if "MISTAKE" in options:
@@ -182,10 +135,11 @@ def grade(options: Options) -> int:
     if step and step.checkpoint and options.get("JSON") != "1":
         show_checkpoint(options, step, step.checkpoint, first_seeds[0])
         return 0
+    totals: collections.Counter[str] = collections.Counter()
     try:
         program = build(options, stages[-1], "grader")
         known = [scenario for scenario in list_scenarios(program) if scenario.stage in stages]
-        results, error = run_tests(options, program, select(options, known), first_seeds), None
+        results, error = run_tests(options, program, select(options, known), first_seeds, totals), None
         next_step = record_results(options, known, results)
     except Trouble as trouble:
         if options.get("JSON") != "1":
@@ -197,14 +151,17 @@ def grade(options: Options) -> int:
         print(json.dumps({"stages": stages, "passed": passed, "error": error, "tests": results}, indent=2))
     else:
         print(f"{score} of {len(results)} tests passed.", flush=True)
+        if skipped := len(select(options, known)) - len(results):
+            print(f"{counted(skipped, 'test')} did not run, because this failure takes long. TEST= runs any one.")
         if passed and (unchecked := describe_unchecked(program, select(options, known))):
             print(unchecked, flush=True)
-        if "TEST" not in options:
+        if advises and "TEST" not in options:
             if passed and len(stages) == 1 and (not step or step == steps_of(step.stage)[-1]):
+                print(describe_survival(totals), flush=True)
                 for line in check_earlier_stages(program, stages[0], first_seeds, source_argument(options)):
                     print(line, flush=True)
             print(next_step)
-        elif any(result["failure"] and result["failure"]["step"] for result in results):
+        elif advises and any(result["failure"] and result["failure"]["step"] for result in results):
             print(next_step)
     return 0 if passed else 1
 
@@ -251,22 +208,18 @@ def take(options: Options) -> int:
     return 0
 
 
-def main(command: str, *arguments: str) -> int:
-    options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
+def dispatch(command: str, options: Options) -> int:
     if command == "project" and {"AT", "REQUEST", "TIME"} & set(options):
-        import project_film  # which imports this module
-        return project_film.main(*arguments)
-    try:
-        status = {"project": grade, "project-run": run, "project-take": take, "hint": hint}[command](options)
-        if command != "hint" and "STAGE" in options and (path := last_stage_file(options)):
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(options["STAGE"])
-        return status
-    except (Trouble, OSError) as error:
-        print(error, file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        return 130
+        return project_film.run(options)
+    status = {"project": grade, "project-run": run, "project-take": take, "hint": hint}[command](options)
+    if command != "hint" and "STAGE" in options and (path := last_stage_file(options)):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(options["STAGE"])
+    return status
+
+
+def main(command: str, *arguments: str) -> int:
+    return run_command(functools.partial(dispatch, command), arguments)
 
 
 if __name__ == "__main__":

@@ -10,16 +10,16 @@ import collections
 from dataclasses import dataclass, field
 from typing import Any, Iterator
 
-from project_record import Frames, Record, Recording
+from project_record import Blocks, Frame, Frames, Record, Recording
+from project_trace import Line, group_of, unquoted
 
 CLIENT_IDS = 100  # as in recorder.c
-GROUP_SIZE = 3
 SHORT_US = 20_000  # a timer this short postpones work, and a message this slow is late
 
 
 @dataclass(eq=False)
 class Event:
-    kind: str  # message, receipt, timer, disk, log, boot or other
+    kind: str  # message, receipt, timer, disk, apply, log, boot or other
     number: int
     us: int
     node: int
@@ -29,10 +29,19 @@ class Event:
     causes: list[Event] = field(default_factory=list)  # the first is the nearest
     effects: list[Event] = field(default_factory=list)  # those whose nearest cause it is
     resumes: Event | None = None  # what the same coroutine did last
-    ran: list[Frames] = field(default_factory=list)  # the basic blocks that handled a receipt or a timer
+    ran: list[Blocks] = field(default_factory=list)  # the code that handled a receipt, timer, boot or entry
+    continued: list[Blocks] = field(default_factory=list)  # of a receipt: what its coroutine ran after waiting
     text: str = ""
     fate: str = ""  # a message is late, held, lost, unread or on its way; a disk operation is undone, torn or failed
     delay_us: int = 0  # how long a message travelled, or for how long a timer was set
+    # Of a disk operation:
+    operation: str = ""  # see recorder.h
+    path: str = ""
+    sectors: tuple[str, ...] = ()  # what a power cut has left of a write
+    # Of an apply:
+    entry: int = 0
+    result: str = ""
+    is_echo: bool = False  # another replica has applied it before
     # Of a message:
     peer: int = 0
     flow: int = 0
@@ -46,6 +55,10 @@ class Event:
     word: str = ""  # a message's type, or a timer's callback
 
     @property
+    def starts(self) -> set[Frame]:
+        return {block.start for path in self.ran for block in path}
+
+    @property
     def is_request(self) -> bool:
         return self.kind == "message" and self.node >= CLIENT_IDS
 
@@ -55,7 +68,7 @@ class Event:
 
     @property
     def is_within_group(self) -> bool:
-        return self.kind == "message" and (self.node - 1) // GROUP_SIZE == (self.peer - 1) // GROUP_SIZE
+        return self.kind == "message" and group_of(self.node) == group_of(self.peer)
 
     @property
     def origin(self) -> Event | None:
@@ -101,7 +114,10 @@ class Run:
         self.line_us: dict[int, int] = {}  # the exact times of the trace lines in the windows
         self.logs: list[Event] = []  # reported logs; one without a node ends a window
         self.windows: list[tuple[int, int]] = []
-        self.frames = recording.frames
+        self.frames, self.blocks = recording.frames, recording.blocks
+        self.framing: set[str] = set()  # the functions that take messages from streams
+        self.last_path: Blocks = ()
+        self.served: dict[int, Event] = {}  # by coroutine: the receipt that it works for
         self.flows: dict[int, list[Event]] = collections.defaultdict(list)
         self.ends: dict[int, list[int]] = collections.defaultdict(list)  # of the messages in `flows`
         self.closed: set[int] = set()
@@ -159,16 +175,16 @@ class Run:
             self.step = self.last_action = record
             self.work_for(self.begin_step(record))
         elif kind == "B":
-            if self.handled and (self.step.kind != "h" or self.last_action is not self.step):
-                self.handled.ran.append(self.frames[record.addresses])
-                if self.step.kind == "t" and self.handled.kind == "timer" and self.handled.ran[0]:
-                    self.handled.word = self.handled.ran[0][0].function
+            self.add_path(self.blocks[record.addresses])
+        elif kind == "E":
+            self.apply(record)
         elif kind in "CWF":
             {"C": self.consume, "W": self.write, "F": self.use_disk}[kind](record)
             self.last_action = record
         elif kind in "PS":
             if kind == "S":
                 self.coroutines[record.object], self.posted[record.object] = None, []
+                self.served.pop(record.object, None)
             self.posted[record.object] += [each for each in self.causes if each not in self.posted[record.object]]
         elif kind == "A":
             self.armed[record.object] = (self.causes, record.us, self.frames[record.addresses])
@@ -178,9 +194,33 @@ class Run:
                 if not message.has_arrived and message.end <= record.offset + record.length:
                     message.has_arrived, message.delay_us = True, record.us - message.us
         elif kind == "U":
-            self.disk[record.object].fate = record.text
+            write = self.disk[record.object]
+            write.sectors = tuple(record.text.split())
+            write.fate = "torn" if "data" in write.sectors else "undone"
         else:
             self.note(record)
+
+    def add_path(self, path: Blocks) -> None:
+        self.last_path = path
+        if self.step.kind == "i" and self.last_action is self.step:
+            self.framing.update(block.start.function for block in path[:1])
+        served = self.served.get(self.step.object) if self.step.kind == "c" else None
+        if served and served is not self.handled:
+            served.continued.append(path)
+        is_idle_hook = self.step.kind == "h" and self.last_action is self.step
+        if self.handled and not is_idle_hook:
+            self.handled.ran.append(path)
+            if self.step.kind == "t" and self.handled.kind == "timer" and self.handled.ran[0]:
+                self.handled.word = self.handled.ran[0][0].start.function
+
+    def apply(self, record: Record) -> None:
+        """The code that has just run belongs to the entry. Several messages may have posted the task that ran it."""
+        if self.step.kind == "r" and self.handled and self.handled.ran and self.handled.ran[-1] is self.last_path:
+            self.handled.ran.pop()
+        command, result = map(unquoted, record.text.split("\t"))
+        latest_first = sorted(self.causes, key=lambda cause: -cause.order)
+        self.add(record, "apply", latest_first, ran=[self.last_path], text=command, result=result,
+                 entry=record.object, is_echo=not record.length)
 
     def note(self, record: Record) -> None:
         if record.kind == "T":
@@ -191,7 +231,7 @@ class Run:
             self.line = record.object
             self.windows.append((record.us, record.us))
             self.posted.clear()
-            self.armed, self.coroutines = {}, {}
+            self.armed, self.coroutines, self.served = {}, {}, {}
             self.work_for([])
         elif record.kind in "L]":
             self.logs.append(Event("report", 0, record.us, record.node, len(self.events), self.line, text=record.text))
@@ -227,6 +267,7 @@ class Run:
 
     def consume(self, record: Record) -> None:
         step, after = self.step, record.offset + record.length
+        self.framing.update(frame.function for frame in self.frames[record.addresses])
         taken = self.receive(record, record.offset, after)
         is_next_at_hand = step.kind == "i" and step.object == record.object and after < step.offset + step.length
         if is_next_at_hand and record.object not in self.consumed_first:
@@ -234,7 +275,7 @@ class Run:
         elif taken:
             self.work_for(taken)
         if taken and step.kind == "c":
-            self.coroutines[step.object] = taken[0]  # it now serves this message
+            self.coroutines[step.object] = self.served[step.object] = taken[0]  # it now serves this message
 
     def continues_message(self, record: Record, stack: Frames) -> bool:
         """A header and its body come from different lines of one call."""
@@ -261,14 +302,18 @@ class Run:
 
     def use_disk(self, record: Record) -> None:
         """What the node does next has waited for the disk."""
-        event = self.add(record, "disk", self.causes, text=record.text, fate="failed" * bool(record.length))
+        operation, path, text = record.text.split("\t")
+        event = self.add(record, "disk", self.causes, text=text, operation=operation, path=path,
+                         fate="failed" if record.length else "")
         self.disk[record.number] = event
         self.causes = [event, *(each for each in self.causes if each.kind != "disk")]
         if self.step.kind == "r":
             self.armed[self.step.object] = (self.causes, record.us, ())
 
-    def settle_fates(self, last_crash_lines: dict[int, int]) -> None:
+    def settle_fates(self, trace: list[Line]) -> None:
         """A message that has not arrived is lost if its connection has ended, and otherwise may still come."""
+        off_until = {line.node: len(trace) if line.kind == "crash" else at  # a position in the trace
+                     for at, line in enumerate(trace) if line.kind in ("crash", "start")}
         end_us = max(self.windows[-1][1], self.events[-1].us) if self.events else 0
         for message in (each for each in self.events if each.kind == "message"):
             arrival_us = message.us + message.delay_us
@@ -277,7 +322,7 @@ class Run:
                 is_unread = is_watched and not message.receipt and not message.is_reply
                 message.fate = "unread" if is_unread else "late" * (message.delay_us > SHORT_US)
             elif message.flow // 2 in self.closed or any(
-                    last_crash_lines.get(node, -1) >= message.line for node in (message.node, message.peer)):
+                    off_until.get(node, -1) >= message.line for node in (message.node, message.peer)):
                 message.fate = "lost"
             else:
                 message.fate = "held" if end_us - message.us > SHORT_US else "on its way"
@@ -308,6 +353,9 @@ class Run:
             serves_another = event.resumes and event.resumes not in caused and event.kind != "receipt"
             if event.kind == "receipt" and event.causes[0] not in caused or event.is_reply and event is not reply:
                 continue
+            if event.is_echo:
+                continue
             if event.resumes in caused or not serves_another and any(each in caused for each in event.causes):
                 caused.add(event)
+        needed |= {each for cause in needed for each in cause.effects if each.kind == "apply" and not each.is_echo}
         return sorted(caused | needed, key=lambda event: event.order), needed

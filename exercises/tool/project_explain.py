@@ -7,15 +7,15 @@ import signal
 from pathlib import Path
 from typing import Iterator
 
-from project_grade import FAULTS, Event, Failure, Scenario, execute, last_event, read_trace, run_seed
-from project_mistakes import kind_of, mistakes_page_of, similar_mistakes
+from project_grade import Failure, Scenario, execute, run_seed, select_requests, topic_of
+from project_trace import FAULTS, RUNAWAYS, Kind, Line, exchanges_in, group_of, last_line, read_trace
 
-SHRINK_RUNS, SHRINK_TRACE_BYTES = 60, 60_000_000  # limits that do not depend on the machine's speed
+SHRINK_RUNS, SHRINK_TRACE_BYTES = 60, 90_000_000  # limits that do not depend on the machine's speed
 SHRINK_CPU_S = 5  # for one run. A storm of messages takes longer, and shrinking it would take minutes.
-LINES_PER_NODE, NODE_LINES, DISK_LINES, ENTRIES_PER_VERB, ENTRIES, MISTAKES = 4, 14, 4, 4, 20, 5
-GROUP_SIZE = 3
+LINES_PER_NODE, NODE_LINES, DISK_LINES, ENTRIES_PER_VERB, ENTRIES = 3, 10, 4, 4, 16
+RECENT_MS = 2000
 STAGE_WITH_TRANSACTIONS = 6  # from here on, a request need not appear in the log as it was sent
-KEY = re.compile(r"\b[a-z]+\d+(?:-\d+)?\b")  # what the grader's keys look like
+KEY = re.compile(r"[a-z]+\d+(?:-\d+)?\b")  # what most of the grader's keys look like in a learner's entries
 
 
 def smaller_lists(rounds: list[int]) -> Iterator[list[int]]:
@@ -27,6 +27,11 @@ def smaller_lists(rounds: list[int]) -> Iterator[list[int]]:
         size //= 2
 
 
+def signature_of(end: Line) -> tuple[object, ...]:
+    """What two runs share if they fail in the same way."""
+    return end.kind, "start" in end.fields, *(end.fields.get(name) for name in ("kind", "check", "rule"))
+
+
 def shrink(program: Path, scenario: Scenario, failure: Failure) -> tuple[Failure, str]:
     """Delta debugging on the rounds of faults. Returns a run that fails in the same way, and a line that says so."""
     def rounds_in(path: Path) -> list[int]:
@@ -34,8 +39,8 @@ def shrink(program: Path, scenario: Scenario, failure: Failure) -> tuple[Failure
 
     trace = program.with_name("shrink.trace")
     original = rounds = rounds_in(Path(failure.trace))
-    verdict = last_event(Path(failure.trace))
-    if failure.rounds is not None or not verdict or verdict.kind not in ("failed", "frame") or "CPU" in failure.message:
+    verdict = last_line(Path(failure.trace))
+    if failure.rounds is not None or verdict.kind not in ("failed", "frame") or failure.kind in RUNAWAYS:
         return failure, ""
     tried: list[list[int]] = []
     written = 0
@@ -47,8 +52,10 @@ def shrink(program: Path, scenario: Scenario, failure: Failure) -> tuple[Failure
         if execute(program, scenario, failure.seed, trace, attempt, SHRINK_CPU_S) == -signal.SIGXCPU:
             break
         written += trace.stat().st_size
-        end = last_event(trace)
-        if end and end.kind == verdict.kind and kind_of(end.text) == kind_of(verdict.text):
+        end = last_line(trace)
+        if end.fields.get("kind") == Kind.STORM:
+            break
+        if signature_of(end) == signature_of(verdict):
             rounds = rounds_in(trace)
     if rounds == original:
         return failure, ""
@@ -57,142 +64,166 @@ def shrink(program: Path, scenario: Scenario, failure: Failure) -> tuple[Failure
     return shrunk or failure, f"Shrunk from {len(original)} rounds of faults to {len(rounds)}."
 
 
-def timed(event: Event, text: str) -> str:
-    return f"{event.ms / 1000:8.3f} s  {text}"
+def timed(line: Line, text: str) -> str:
+    return f"{line.ms / 1000:8.3f} s  {text}"
 
 
-def fields_of(state: Event) -> dict[str, str]:
-    return dict(pair.split("=") for pair in state.text.split())
+def verb_of(command: str) -> str:
+    return " ".join([word for word in re.findall(r"\b[A-Z]{2,}\b", command) if word != "ONCE"][:1])
 
 
-def describe_change(old: dict[str, str], new: dict[str, str], node: int) -> str | None:
-    if any(old.get(name) != new[name] for name in ("role", "term", "vote")):
-        vote = f", has voted for node {new['vote']}" if new["vote"] not in ("0", str(node)) else ""
+def describe_change(old: Line | None, state: Line) -> str | None:
+    new = state.fields
+    if not old or any(old.fields[name] != new[name] for name in ("role", "term", "vote")):
+        vote = f", has voted for node {new['vote']}" if state.number("vote") not in (0, state.node) else ""
         return f"{new['role']} in term {new['term']}{vote}; its log ends at {new['last']}"
-    if old["snapshot"] != new["snapshot"]:
-        # A follower's snapshot may be its own or its leader's; the traced states cannot tell.
-        action = "compacts its log" if new["role"] == "leader" else "has a new snapshot"
-        return f"{action} up to entry {new['snapshot']}; its log ends at {new['last']}"
-    if int(new["last"]) < int(old["last"]):
-        return f"cuts its log from {old['last']} entries to {new['last']}"
+    if old.fields["snapshot"] != new["snapshot"]:
+        return f"has a new snapshot up to entry {new['snapshot']}; its log ends at {new['last']}"
+    if state.number("last") < old.number("last"):
+        return f"cuts its log from {old.number('last')} entries to {new['last']}"
     return None
 
 
-def node_lines(events: list[Event], nodes: range) -> list[str]:
-    """Each node gets a share, so that one that is cut off and keeps campaigning does not hide the others."""
-    lines: dict[int, list[tuple[int, str]]] = {node: [] for node in nodes}
-    states: dict[int, dict[str, str]] = {}
-    for at, event in enumerate(events):
-        text = None
-        if event.kind == "log":
-            text = " ".join(event.text.replace(f" node={event.node}", "", 1).split())[:140]
-        elif event.kind == "start":
-            states.pop(event.node, None)
-        elif event.kind == "state":
-            old, states[event.node] = states.get(event.node, {}), fields_of(event)
-            # Among nine nodes, only the changes of leader are worth the space.
-            if len(nodes) <= GROUP_SIZE:
-                text = describe_change(old, states[event.node], event.node)
-        if text and event.node in lines:
-            lines[event.node].append((at, timed(event, f"node {event.node}: {text}")))
-    return [text for _, text in sorted(line for own in lines.values() for line in own[-LINES_PER_NODE:])][-NODE_LINES:]
+class Case:
+    """A failure, and what its trace says about it. The methods named *_lines make sections of the report."""
 
+    def __init__(self, program: Path, scenario: Scenario, failure: Failure) -> None:
+        self.program, self.scenario, self.failure = program, scenario, failure
+        self.trace = read_trace(Path(failure.trace))
+        self.end = last_line(Path(failure.trace))
+        self.topic = topic_of(self.end, scenario)
+        self.exchanges = exchanges_in(self.trace)
+        if failure.transactions:
+            self.requests = [at for at, line in enumerate(self.trace) if line.topic in failure.transactions]
+        else:
+            self.requests = sorted(select_requests(self.trace, self.topic))
+        self.since_ms = self.trace[self.requests[0]].ms if self.requests else self.end.ms - RECENT_MS
+        self.entries = self.select_entries()
+        self.numbers: dict[int, int] = {}  # of the events that applied them, by position; set by a replay
+        self.states: dict[int, Line] = {}  # the last reports of the running nodes
+        self.changes: list[tuple[Line | None, Line]] = []  # each report, after the one before it since the start
+        for line in self.trace:
+            if line.kind == "crash":
+                self.states.pop(line.node, None)
+            elif line.kind == "state":
+                self.changes.append((self.states.get(line.node), line))
+                self.states[line.node] = line
+        known = [failure.node] if failure.node else [self.trace[at].node for at in self.entries]
+        self.groups = set(map(group_of, known or range(1, scenario.nodes + 1)))
 
-def state_lines(events: list[Event], nodes: range) -> list[str]:
-    states = {event.node: fields_of(event) for event in events if event.kind == "state" and event.node in nodes}
-    is_off = {event.node: event.kind == "crash" for event in events if event.kind in ("crash", "start")}
-    line = "  node {}: {role} in term {term}, log up to {last} (term {last_term}), commit {commit}, applied {applied}"
-    return [line.format(node, **state) + ", power off" * is_off[node] for node, state in sorted(states.items())]
+    def lines_of(self, kind: str, node: int) -> list[Line]:
+        return [line for line in self.trace if line.kind == kind and line.node == node]
 
+    def names_key(self, text: str) -> bool:
+        return any(key in text and re.search(rf"(?<![a-z0-9]){re.escape(key)}(?![\w-])", text)
+                   for key in self.failure.keys)
 
-def undone(events: list[Event]) -> list[Event]:
-    """An operation that a power cut interrupts is not synced in any program. One that had time to be is suspect."""
-    losses = [event for event in events if event.kind == "disk"]
-    return ([event for event in losses if not event.text.endswith(" for 0 ms")] or losses)[-DISK_LINES:]
+    def select_entries(self) -> list[int]:
+        """The entry at fault and its neighbours, or else the last entries of each verb that name a key at fault. An
+        entry without a key, such as a decision, is added if it has the first argument of one of those."""
+        applied = [(at, line) for at, line in enumerate(self.trace) if line.kind == "applied"]
+        if entry := self.end.number("entry"):
+            return [at for at, line in applied
+                    if abs(line.number("entry") - entry) <= 1 and group_of(line.node) == group_of(self.failure.node)]
+        if self.failure.transactions and self.requests:
+            applied = [(at, line) for at, line in applied if self.requests[0] < at < self.requests[-1]]
+        latest: dict[str, dict[object, int]] = collections.defaultdict(dict)
+        arguments: set[str] = set()
+        for at, line in applied:
+            command = re.sub(r"ONCE \S+ \d+ ", "", line.fields["command"])
+            argument = re.findall(r"[A-Z] (\d+)", command)[:1]
+            if self.names_key(command) or not KEY.search(command) and arguments.intersection(argument):
+                arguments.update(argument)
+                latest[verb_of(command)][group_of(line.node), line.fields["command"]] = at
+        return sorted(at for each in latest.values() for at in sorted(each.values())[-ENTRIES_PER_VERB:])[-ENTRIES:]
 
+    def entry_lines(self) -> list[str]:
+        lines = []
+        for at in self.entries:
+            number = f"#{self.numbers[at]:<7} " if at in self.numbers else ""
+            lines.append(timed(self.trace[at], number + self.trace[at].text[:150]))
+        return lines + self.unlogged_reply_lines()
 
-def entry_lines(events: list[Event], keys: set[str], per_verb: int) -> list[str]:
-    """The entries that name a key of the failure, and from the first of these on, those that name no key at all:
-    decisions, moves and the like. Repetitions and all but the last few of each command are left out."""
-    latest: dict[str, dict[str, int]] = collections.defaultdict(dict)
-    for at, event in enumerate(events):
-        if event.kind != "applied":
-            continue
-        group, _, entry = re.sub(r" applies entry \d+", "", event.text).partition(": ")
-        command = re.sub(r"ONCE \S+ \d+ ", "", entry.partition(" -> ")[0])
-        named, verb = set(KEY.findall(command)), " ".join(re.findall(r"\b[A-Z]{2,}\b", command)[:2])
-        is_control = not named and re.search(r"[A-Z] \d", command) and not re.search("PUT|GET|ADD|DEL", verb)
-        if named & keys or (latest and is_control):
-            latest[verb].pop(group + entry, None)
-            latest[verb][group + entry] = at
-    shown = sorted(at for each in latest.values() for at in list(each.values())[-per_verb:])
-    return [timed(events[at], events[at].text.replace(" applies entry", ", entry")[:170]) for at in shown[-ENTRIES:]]
+    def unlogged_reply_lines(self) -> list[str]:
+        """Says so if a wrong reply did not come from the log, in a program whose log holds the requests as text."""
+        if self.failure.kind not in (Kind.WRONG_REPLY, Kind.BAD_HISTORY) or not self.failure.keys:
+            return []
+        answered = [each for each in self.exchanges if each.reply and each.ended in self.requests]
+        commands = [(at, line.fields["command"]) for at, line in enumerate(self.trace) if line.kind == "applied"]
+        is_text = any(command.startswith('"ONCE ') for _, command in commands)
+        if not answered or not is_text or self.scenario.stage >= STAGE_WITH_TRANSACTIONS:
+            return []
+        last = max(answered, key=lambda each: each.ended or 0)
+        if any(at > last.sent and last.request in command for at, command in commands):
+            return []
+        return [f'  No entry for "{last.request}" was applied while the client waited. Node {last.node} has answered '
+                "without the log,", "  or with the reply to another request."]
 
+    def transaction_lines(self) -> list[str]:
+        """A history that is not serializable is found at the end of the run. This goes back to its transactions."""
+        if not self.failure.transactions or not self.requests:
+            return []
+        own = {each.ended for each in self.exchanges if each.sent in self.requests and
+               (each.request.startswith(("BEGIN", "COMMIT")) or self.names_key(each.request))}
+        span = range(self.requests[0], self.requests[-1] + 1)
+        lines = [self.trace[at] for at in span if at in own or self.trace[at].kind in FAULTS]
+        return [timed(line, f"{line.topic}: {line.text}" if line.topic else line.text) for line in lines[-20:]]
 
-def cycle_sections(events: list[Event], message: str) -> dict[str, list[str]]:
-    """A history that is not serializable is found at the end of the run. This goes back to its transactions."""
-    names = set(re.findall(r"\bT\d+", message))
-    own = [at for at, event in enumerate(events) if event.topic in names]
-    if not own:
-        return {}
-    all_keys = message.rpartition(" the keys ")[2].strip(".").split()
-    keys = {all_keys[ord(letter) - ord("a")] for letter in re.findall(r"\blist ([a-h])\b", message)}
-    span = events[own[0]:own[-1] + 1]
-    requests = [timed(event, f"{event.topic}: {event.text}" if event.topic else event.text) for event in span
-                if event.kind in FAULTS or event.topic in names and event.kind in ("reply", "unknown")
-                and ('"BEGIN' in event.text or '"COMMIT' in event.text or keys & set(KEY.findall(event.text)))]
-    return {"These transactions, and the faults meanwhile": requests[-ENTRIES:],
-            "Log entries meanwhile": entry_lines(span, keys, 2 * ENTRIES_PER_VERB)}
+    def node_lines(self) -> list[str]:
+        """Each node gets a share, so that one that is cut off and keeps campaigning does not hide the others."""
+        texts = [(line, " ".join(line.text.replace(f" node={line.node}", "", 1).split())[:140])
+                 for line in self.trace if line.kind == "log" and "author" not in line.fields]
+        if len(self.groups) == 1:
+            texts += [(new, text) for old, new in self.changes if (text := describe_change(old, new))]
+        by_node = collections.defaultdict(list)
+        for line, text in sorted(texts, key=lambda pair: pair[0].ms):
+            if group_of(line.node) in self.groups and line.ms >= self.since_ms - RECENT_MS:
+                by_node[line.node].append((line.ms, timed(line, f"node {line.node}: {text}")))
+        shown = [pair for own in by_node.values() for pair in own[-LINES_PER_NODE:]]
+        return [text for _, text in sorted(shown, key=lambda pair: pair[0])[-NODE_LINES:]]
 
+    def state_lines(self) -> list[str]:
+        lines = []
+        for node, state in sorted({new.node: new for _, new in self.changes}.items()):
+            if group_of(node) in self.groups:
+                facts = "{role} in term {term}, log up to {last} (term {last_term}), commit {commit}"
+                facts += ", snapshot up to {snapshot}" if state.number("snapshot") else ""
+                facts += "" if node in self.states else "; has lost power since"
+                lines.append(f"  node {node}: {facts.format(**state.fields)}")
+        return lines
 
-def unlogged_reply_lines(events: list[Event], message: str) -> list[str]:
-    """Says so if a wrong reply did not come from the log, in a program whose log holds the requests as text."""
-    wrong = re.search(r'sent "([^"]+)" to node (\d) and got "([^"]+)"', message)
-    entries = [event for event in events if event.kind == "applied"]
-    if not wrong or not re.match("GET|ONCE", wrong[1]) or not any('"ONCE ' in each.text for each in entries):
-        return []
-    waited = re.search(r"after (\d+) ms$", next(event.text for event in reversed(events) if event.kind == "reply"))
-    since_ms = events[-1].ms - int(waited[1]) if waited else 0
-    if any(event.ms >= since_ms and re.search(rf'{re.escape(wrong[1])}[" ]', event.text) for event in entries):
-        return []
-    return [f'  No entry for "{wrong[1]}" was applied while the client waited. Node {wrong[2]} has answered without '
-            "the log,", "  or with the reply to another request."]
+    def working_groups(self) -> set[int]:
+        """Those with a leader, in which every running node has committed all that the group had a while ago."""
+        working = set()
+        for group in set(map(group_of, self.states)):
+            members = [state for state in self.states.values() if group_of(state.node) == group]
+            earlier = {new.node: new.number("last") for _, new in self.changes
+                       if group_of(new.node) == group and new.ms < self.end.ms - RECENT_MS}
+            if any(state.fields["role"] == "leader" for state in members) and (
+                    min(state.number("commit") for state in members) >= max([1, *earlier.values()])):
+                working.add(group)
+        if not self.changes and any(line.kind == "reply" and line.ms > self.end.ms - RECENT_MS for line in self.trace):
+            return self.groups  # without reports, replies are the only sign
+        return working
 
+    def undone(self) -> list[Line]:
+        """An operation that a power cut interrupts is not synced in any program. One that had time to be is suspect."""
+        losses = [line for line in self.trace if line.number("unsynced_ms") > 0]
+        if self.failure.node:
+            return [line for line in losses if line.node == self.failure.node and self.is_recovering()][-DISK_LINES:]
+        return [line for line in losses if line.ms >= self.since_ms][-DISK_LINES:]
 
-def mistake_lines(scenario: Scenario, failure: Failure) -> list[str]:
-    similar = similar_mistakes(scenario.stage, scenario.name, failure.message)[:MISTAKES]
-    return [*(f"  {each.title} (step {each.stage}.{each.step})" for each in similar),
-            *(f"  see {mistakes_page_of(each.stage)}" for each in similar[:1])]
+    def undone_lines(self) -> list[str]:
+        return [timed(line, f"node {line.node}: {line.text}") for line in self.undone()]
 
+    def step_at_fault(self) -> tuple[int, int] | None:
+        """Known only from a broken rule that one step teaches, or from a rename that a power cut undid."""
+        if self.scenario.stage >= 4 and any(line.fields["operation"] == "rename" for line in self.undone()):
+            return 4, 2
+        steps = [line.topic for line in self.trace if line.kind == "rule" and line.topic]
+        return (int(steps[0][0]), int(steps[0][2])) if steps else None
 
-def step_at_fault(events: list[Event], stage: int) -> tuple[int, int] | None:
-    """Known only from a broken rule that one step teaches, or from a rename that a power cut undid."""
-    if stage >= 4 and any("rename" in event.text and not event.text.endswith(" for 0 ms") for event in undone(events)):
-        return 4, 2
-    steps = [event.topic for event in events if event.kind == "rule" and event.topic]
-    return (int(steps[0][0]), int(steps[0][2])) if steps else None
-
-
-def explain(program: Path, scenario: Scenario, failure: Failure) -> Failure:
-    """Returns the shrunk failure, with its evidence and the step at fault."""
-    failure, note = shrink(program, scenario, failure)
-    events = read_trace(Path(failure.trace))
-    culprit = next((event.node for event in events if event.kind == "rule"), 0)
-    first = (culprit - 1) // GROUP_SIZE * GROUP_SIZE + 1
-    nodes = range(first, first + GROUP_SIZE) if culprit else range(1, scenario.nodes + 1)
-    keys = set(KEY.findall(re.sub(r"ONCE \S+", "", failure.message))) if failure.history else set()
-    is_stuck = bool(re.search(r"\b30 s\b", failure.message))
-    entries = entry_lines(events, keys, ENTRIES_PER_VERB)
-    if scenario.stage < STAGE_WITH_TRANSACTIONS:
-        entries += unlogged_reply_lines(events, failure.message)
-    sections = {
-        **cycle_sections(events, failure.message),
-        "What power cuts undid": [timed(event, f"node {event.node}: {event.text}") for event in undone(events)],
-        "What the nodes last logged and reported": node_lines(events, nodes),
-        "Log entries that concern this failure": entries,
-        "The nodes at the end": state_lines(events, nodes) if len(nodes) <= GROUP_SIZE or is_stuck else [],
-        "Common mistakes with this symptom": mistake_lines(scenario, failure)}
-    failure.evidence = [note] * bool(note) + [line for title, lines in sections.items() if lines
-                                              for line in ("", f"{title}:", *lines)]
-    failure.step = step_at_fault(events, scenario.stage)
-    return failure
+    def is_recovering(self) -> bool:
+        """Whether the node at fault has failed in a restart, or in its first report after one."""
+        restarts = self.lines_of("start", self.failure.node)[1:]
+        return bool(restarts) and restarts[-1].ms == self.end.ms

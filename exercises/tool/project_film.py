@@ -11,19 +11,19 @@ from typing import NoReturn
 
 import challenge
 import film
-import project
 from challenge_files import find_challenge
 from chapter import DEBUGGER, Trouble
-from film_cluster import FAULTS, Builder, Exchange, Replay, Row, Selection, counted, exchanges_in, film_text
+from film_cluster import Builder, Replay, Row, Selection, counted, film_text
 from film_panels import changes
-from project import Options, number
 from project_build import build_support, page_of
 from project_events import Event
-from project_explain import explain
-from project_grade import Event as Line, Failure, Scenario, list_scenarios, read_trace, run_scenario, run_seed, seeds_of
+from project_grade import Failure, Scenario, list_scenarios, run_scenario, run_seed, seeds_of
 from project_labels import describe, duration, is_visible, listing
+from project_options import Options, build, film_command, number, run_command, select, select_mistake, stage_of, step_of
 from project_record import FOREVER_US, Window, build_replay
 from project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
+from project_report import explain, print_failure
+from project_trace import FAULTS, Exchange, Line, exchanges_in, read_trace
 
 TYPICAL_AMONG = 10  # without TEST=, the first test with so many such requests is taken
 MOMENT_BEFORE_US, MOMENT_AFTER_US, MOMENT_EVENTS = 5_000, 1_000_000, 400
@@ -45,16 +45,16 @@ class Subject:
             self.tests += list_scenarios(self.program) if "TEST" in options else []
         elif "STAGE" in options:
             if "MISTAKE" in options:
-                project.select_mistake(options)
-            stage, step = project.stage_of(options), project.step_of(options)
-            self.program = project.build(options, stage, "grader")
+                select_mistake(options)
+            stage, step = stage_of(options), step_of(options)
+            self.program = build(options, stage, "grader")
             if step and step.checkpoint:
                 options.setdefault("TEST", step.checkpoint.test)
             self.tests = [each for each in list_scenarios(self.program, "TEST" in options) if each.stage == stage]
-            self.tests = project.select(options, self.tests) if step and not step.checkpoint else self.tests
+            self.tests = select(options, self.tests) if step and not step.checkpoint else self.tests
         else:
             raise Trouble("Name a stage or a challenge: make film STAGE=6 REQUEST=COMMIT, or NAME=group-commit.")
-        self.tests = project.select({key: options[key] for key in options if key == "TEST"}, self.tests)
+        self.tests = select({key: options[key] for key in options if key == "TEST"}, self.tests)
         if "TEST" not in options and {"ROUNDS", "AT", "TIME"} & set(options):
             raise Trouble("AT=, TIME= and ROUNDS= belong to one run, so they need TEST=.")
         self.seed = number("SEED", options.get("SEED", "1"), 0, 10**18)
@@ -68,7 +68,7 @@ class Subject:
         return failure
 
     def command(self) -> str:
-        return project.film_command(self.options, self.test, self.seed, self.rounds)
+        return film_command(self.options, self.test, self.seed, self.rounds)
 
     def replay(self, window: Window) -> Replay:
         return replay_of(self.program, arguments_of(self.test, self.seed, self.rounds), self.path, self.trace,
@@ -83,7 +83,9 @@ class Subject:
                                          "debug": self.command(), **end}))
         write_trace(self.path, self.trace, replay.run)
         page = film.save(film.load(str(path)), str(path.with_suffix(".html")), [("Full trace", str(self.path))])
-        print(f"\ndebug: {self.command()} AT=number\ntrace: {self.path}\nfilm:  {page}")
+        if numbers := [row["number"] for row in rows if row.get("number")]:
+            print(f"\ndebug: {self.command()} AT={numbers[0]}")
+        print(f"trace: {self.path}\nfilm:  {page}")
         return page
 
 
@@ -135,7 +137,7 @@ def summarize(request: Event, reply: Event | None, needed: set[Event]) -> str:
     if not reply:
         return "It got no reply."
     messages = sum(each.kind == "message" and not (each.is_request or each.is_reply) for each in needed)
-    syncs = sum(each.kind == "disk" and each.text.startswith(("sync", "end of")) for each in needed)
+    syncs = sum(each.operation in ("sync", "sync-end") for each in needed)
     timers = [each.delay_us for each in needed if each.kind == "timer"]
     waits = [text for count, text in ((messages, f"{counted(messages, 'message')} between nodes"),
                                       (syncs, counted(syncs, "sync")),
@@ -158,7 +160,7 @@ def follow_request(subject: Subject) -> str:
     print(f"{title}, in test {subject.test.name} with seed {subject.seed}.\n{summary}\n")
     # The terminal has room for only what the reply waited for; the film also has the rest.
     lines = list(listing([each for each in caused if (each in needed or not needed) and
-                          not each.text.startswith("write ")], replay.sources, with_delays=True))
+                          each.operation != "write"], replay.sources, with_delays=True))
     print("\n".join(lines[:LINES_SHOWN] + ["..."] * (len(lines) > LINES_SHOWN)))
     faults = {at: line.text for at, line in enumerate(trace[:exchange.ended])
               if at > exchange.sent and line.kind in FAULTS}
@@ -207,7 +209,7 @@ def debug(subject: Subject) -> NoReturn:
         raise Trouble(f"This run has no event {at}. Take the number from a report or film of the same program.")
     print(f"#{at} at {event.us / 1e6:.4f} s: " + (f"node {event.node} reads this: {describe(event.causes[0])}"
                                                   if event.kind == "receipt" else describe(event)), flush=True)
-    frames = event.label if event.kind in ("message", "disk", "log") else ()
+    frames = event.label if event.kind in ("message", "disk", "apply", "log") else ()
     if DEBUGGER == "gdb":
         steps = ["set print frame-info short-location", "break recorder_stop_here", "run", "skip -gfile recorder.c",
                  "set print frame-info auto",
@@ -227,8 +229,8 @@ def show_failure(subject: Subject) -> str | None:
     if not failure:
         return None
     failure = explain(subject.program, test, failure)
-    command = project.film_command(options, test, 0, None).partition(" TEST=")[0]
-    project.print_failure(subject.program, test, failure, options, command, page_of(test.stage))
+    command = film_command(options, test, 0, None).partition(" TEST=")[0]
+    print_failure(subject.program, test, failure, options, command, page_of(test.stage))
     return failure.film
 
 
@@ -244,16 +246,13 @@ def make_film(options: Options) -> str:
     return ("TEST" in options and show_failure(subject)) or follow_request(subject)
 
 
-def main(*arguments: str) -> int:
-    options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
-    try:
-        make_film(options)
-    except (Trouble, OSError) as error:
-        print(error, file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        return 130
+def run(options: Options) -> int:
+    make_film(options)
     return 0
+
+
+def main(*arguments: str) -> int:
+    return run_command(run, arguments)
 
 
 if __name__ == "__main__":

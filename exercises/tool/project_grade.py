@@ -11,18 +11,20 @@ from pathlib import Path
 from typing import Iterator, NamedTuple
 
 import film
-from film_cluster import FAULTS, Replay, Selection, failure_rows, film_text
+from film_cluster import Replay, Selection, failure_rows, film_text
 from project_build import page_of, stages_before
+from project_record import Frame
+from project_trace import FAULTS, Kind, Line, last_line, read_end, read_trace
 
 CPU_LIMIT_S = 20
 OUTPUT_LIMIT_BLOCKS = 512 * 1024
-EVENT_BYTES_MAX = 4200
-TRACE_BYTES_READ, OUTPUT_BYTES_READ = 32_000_000, 64_000  # from the end; an endless loop can fill either file
+OUTPUT_BYTES_READ = 64_000  # from the end; an endless loop can fill the file
+KINDS_BY_STATUS = {-signal.SIGXCPU: Kind.CPU_LIMIT, -signal.SIGXFSZ: Kind.OUTPUT_LIMIT}
 REQUESTS_SHOWN, FAULTS_SHOWN, FRAMES_SHOWN = 8, 10, 6
 NOT_OWN_CODE = re.compile(r"lib/|chapters/|exercises/project/grader/|.*\?|.*/(sysdeps|nptl|stdlib|assert|csu)/")
 STAGE_WITHOUT_RESTARTS = 3
 TESTS_HELPED_BY_REPORTS = ("late-appends", "late-snapshots")
-TOPIC_ALWAYS_SHOWN = "*"  # see grader.h
+TOPIC_ALWAYS_SHOWN, TOPIC_NONE = "*", "-"  # see grader.h
 
 
 class Scenario(NamedTuple):
@@ -33,23 +35,19 @@ class Scenario(NamedTuple):
     requirement: str
 
 
-class Event(NamedTuple):
-    kind: str
-    ms: int
-    node: int
-    topic: str
-    text: str
-
-
 @dataclass
 class Failure:
     seed: int
     message: str
+    kind: Kind
     history: list[str] = field(default_factory=list)
     trace: str = ""
     film: str = ""
     rounds: list[int] | None = None  # of faults, if only these were run
-    evidence: list[str] = field(default_factory=list)  # these two are set by project_explain.py
+    node: int = 0  # that broke a rule or crashed
+    keys: list[str] = field(default_factory=list)
+    transactions: list[str] = field(default_factory=list)
+    evidence: list[str] = field(default_factory=list)  # these two are set by project_report.py
     step: tuple[int, int] | None = None  # the stage and step at fault
 
 
@@ -59,25 +57,7 @@ def list_scenarios(program: Path, with_ungraded: bool = False) -> list[Scenario]
             if with_ungraded or seeds != "0"]
 
 
-def read_end(path: Path, size: int) -> str:
-    """The whole lines among a file's last bytes."""
-    with path.open("rb") as file:
-        start = file.seek(max(0, path.stat().st_size - size))
-        text = file.read().decode(errors="replace")
-    return text.partition("\n")[2] if start else text
-
-
-def read_trace(path: Path) -> list[Event]:
-    return parse_trace(read_end(path, TRACE_BYTES_READ))
-
-
-def parse_trace(text: str) -> list[Event]:
-    rows = (line.split("\t", 4) for line in text.split("\n")[:-1])
-    return [Event(row[0], int(row[1]), int(row[2]), row[3], row[4].replace("\v", "\n"))
-            for row in rows if len(row) == 5]
-
-
-def faults_in_effect(events: list[Event]) -> list[int]:
+def faults_in_effect(events: list[Line]) -> list[int]:
     """The positions of the crashes and cuts that have not been repaired by the end of `events`, and of the last
     restart during those cuts: a node may have forgotten something that still matters."""
     crashes: dict[int, int] = {}
@@ -96,23 +76,30 @@ def faults_in_effect(events: list[Event]) -> list[int]:
     return [*crashes.values(), *cuts, *restart]
 
 
-def select_requests(events: list[Event], topic: str) -> list[int]:
+def topic_of(end: Line, scenario: Scenario) -> str:
+    """Which requests bear on a run that ends so. In a cluster, the last ones rarely have to do with a crash."""
+    if end.kind == "failed":
+        return end.topic
+    return TOPIC_NONE if scenario.nodes > 1 and "node" in end.fields else ""
+
+
+def select_requests(events: list[Line], topic: str) -> list[int]:
     """The positions of the last requests on the topic. An event of kind "detail" is a request that a note sums up
     later, so it counts only if the run ended before that note."""
     def on_topic(*kinds: str) -> list[int]:
         return [at for at, event in enumerate(events) if event.kind in kinds and topic in ("", event.topic)]
 
     replies = on_topic("reply", "note")
-    last_write = [at for at in replies if '"GET ' not in events[at].text][-1:]
+    last_write = [at for at in replies if "reads" not in events[at].fields][-1:]
     shown = replies[-REQUESTS_SHOWN:]
     start, end = min(shown, default=0), max(shown, default=0)
-    unknown = [at for at in on_topic("unknown") if at > start and (at > end or '"GET ' not in events[at].text)]
+    unknown = [at for at in on_topic("unknown") if at > start and (at > end or "reads" not in events[at].fields)]
     details = [at for at in on_topic("detail") if at > end]
     unanswered = [at for at in on_topic("send", "reply", "unknown", "detail")[-1:] if events[at].kind == "send"]
     return [*last_write, *shown, *unknown[-3:], *details[-3:], *unanswered]
 
 
-def select_history(events: list[Event], topic: str) -> list[list[int]]:
+def select_history(events: list[Line], topic: str) -> list[list[int]]:
     """The lines of a report, each as positions in `events`: the requests on the topic, and the faults from the first
     of them on, with the last JOIN or LEAVE before it. Nodes that crash or start together share a line."""
     requests = select_requests(events, topic)
@@ -128,14 +115,14 @@ def select_history(events: list[Event], topic: str) -> list[list[int]]:
     return sorted([[at] for at in set(requests) if [at] not in faults[-FAULTS_SHOWN:]] + faults[-FAULTS_SHOWN:])
 
 
-def describe(events: list[Event], line: list[int]) -> str:
+def describe(events: list[Line], line: list[int]) -> str:
     if len(line) == 1:
         return events[line[0]].text
     nodes = ", ".join(str(node) for node in sorted({events[at].node for at in line}))
     return f"nodes {nodes} {'lose power' if events[line[0]].kind == 'crash' else 'start'}"
 
 
-def save_film(trace: Path, scenario: Scenario, failure: Failure, events: list[Event], selection: Selection,
+def save_film(trace: Path, scenario: Scenario, failure: Failure, events: list[Line], selection: Selection,
               replay: Replay | None = None, command: str = "") -> str:
     """Sets failure.film, and returns the page with the messages. The two differ for a cycle of transactions, which has
     a page of its own. The title is the first sentence of the message, which must therefore say what is wrong."""
@@ -153,36 +140,42 @@ def save_film(trace: Path, scenario: Scenario, failure: Failure, events: list[Ev
     return reading[1][1]
 
 
-def own_frames(program: Path, events: list[Event]) -> list[str]:
+def own_frames(program: Path, events: list[Line]) -> list[Frame]:
     """The call stack of a crash, without the functions of lib/ and of the grader."""
     offsets = [int(event.text) for event in events if event.kind == "frame"]
     if not offsets or not shutil.which("addr2line"):
         return []
     origin = re.findall(r"^(\w+) T _?node_start$", subprocess.check_output(["nm", program], text=True), re.M)[0]
     addresses = [hex(address) for offset in offsets if (address := int(origin, 16) + offset) > 0]
-    lines = subprocess.run(["addr2line", "-f", "-i", "-e", program, *addresses], capture_output=True, text=True,
-                           stdin=subprocess.DEVNULL).stdout.splitlines()
-    places = ((function, os.path.relpath(place.split(" (")[0])) for function, place in zip(lines[::2], lines[1::2]))
-    return [f"    in {function}, at {place}" for function, place in places if not NOT_OWN_CODE.match(place)]
+    output = subprocess.run(["addr2line", "-f", "-i", "-e", program, *addresses], capture_output=True, text=True,
+                            stdin=subprocess.DEVNULL).stdout
+    frames = [Frame(function, os.path.relpath(path), int(line))
+              for function, path, line in re.findall(r"^(\w+)\n(.+):(\d+)", output, re.M)]
+    return [frame for frame in frames if not NOT_OWN_CODE.match(frame.path)]
 
 
-def describe_exit(status: int, output: Path, frames: list[str]) -> str:
+def describe_exit(status: int, output: Path, frames: list[Frame], subject: str = "The program") -> str:
+    text = read_end(output, OUTPUT_BYTES_READ)
+    report = text.find("ERROR: AddressSanitizer")
+    lines = text[report:].splitlines()[:25] if report >= 0 else text.splitlines()[-5:]
+    assertion = re.search(r"Assertion .*\Z", text.strip())  # as the C library prints it
     if status == -signal.SIGXCPU:
         cause = f"used {CPU_LIMIT_S} s of CPU time. Look for an endless loop or a storm of messages"
     elif status == -signal.SIGXFSZ:
         cause = f"printed or logged more than {OUTPUT_LIMIT_BLOCKS // 2048} MB. Look for an endless loop"
+    elif status == -signal.SIGABRT and assertion:
+        cause = f"crashed: {assertion[0].rstrip('.')}"
+        lines = lines[:-1] if frames else lines
     elif status < 0:
         cause = f"crashed ({signal.strsignal(-status)}). VARIANT=asan finds memory errors"
     else:
         cause = f"exited with status {status}"
-    text = read_end(output, OUTPUT_BYTES_READ)
-    report = text.find("ERROR: AddressSanitizer")
-    lines = text[report:].splitlines()[:25] if report >= 0 else text.splitlines()[-5:]
-    return "\n".join([f"Clients got no more replies: the program {cause}.", *lines, *frames[:FRAMES_SHOWN]])
+    stack = [f"    in {frame.function}, at {frame.path}:{frame.line}" for frame in frames[:FRAMES_SHOWN]]
+    return "\n".join([f"{subject} {cause}.", *lines, *stack])
 
 
 def execute(program: Path, scenario: Scenario, seed: int, trace: Path, rounds: list[int] | None,
-            cpu_s: int | None = None) -> int | None:
+            cpu_s: int | None = None, **variables: str) -> int | None:
     """Returns the exit status, or None if the program is blocked. Its output goes to a file beside the trace."""
     trace.write_text("")
     limits = f'ulimit -c 0; ulimit -S -t {cpu_s or CPU_LIMIT_S}; ulimit -f {OUTPUT_LIMIT_BLOCKS}; exec "$@"'
@@ -190,7 +183,8 @@ def execute(program: Path, scenario: Scenario, seed: int, trace: Path, rounds: l
     with trace.with_suffix(".out").open("w") as sink:
         try:
             return subprocess.run(command + ([] if rounds is None else [format_rounds(rounds)]), stdout=sink,
-                                  stderr=sink, stdin=subprocess.DEVNULL, timeout=30 * CPU_LIMIT_S).returncode
+                                  stderr=sink, stdin=subprocess.DEVNULL, timeout=30 * CPU_LIMIT_S,
+                                  env={**os.environ, **variables}).returncode
         except subprocess.TimeoutExpired:
             return None
 
@@ -199,24 +193,28 @@ def format_rounds(rounds: list[int]) -> str:
     return ",".join(map(str, rounds)) or "0"
 
 
-def last_event(trace: Path) -> Event | None:
-    return next(reversed(parse_trace(read_end(trace, 2 * EVENT_BYTES_MAX))), None)
-
-
 def run_seed(program: Path, scenario: Scenario, seed: int, rounds: list[int] | None = None) -> Failure | None:
     trace = program.with_name(f"{scenario.name}.trace")
     output = trace.with_suffix(".out")
     status = execute(program, scenario, seed, trace, rounds)
     if status is None:
-        return Failure(seed, "Clients got no more replies: the program is blocked.", trace=str(trace))
-    if status == 0 and (last := last_event(trace)) and last.kind == "passed":
+        return Failure(seed, "Clients got no more replies: the program is blocked.", Kind.BLOCKED, trace=str(trace))
+    end = last_line(trace)
+    if status == 0 and end.kind == "passed":
         return None
     events = read_trace(trace)
-    verdict = events[-1] if events and events[-1].kind == "failed" else None
-    shown = select_history(events, verdict.topic if verdict else "")
-    message = verdict.text.strip() if verdict else describe_exit(status, output, own_frames(program, events))
+    if end.kind == "failed":
+        kind, message = Kind(end.fields["kind"]), end.text.strip()
+    else:
+        kind = KINDS_BY_STATUS.get(status, Kind.CRASH)
+        subject = f"Node {end.number('node')}" if kind == Kind.CRASH and "node" in end.fields else "The program"
+        subject += " was starting and" if "start" in end.fields else ""
+        message = describe_exit(status, output, own_frames(program, events), subject)
+    shown = select_history(events, topic_of(end, scenario))
     history = [f"{events[line[0]].ms / 1000:8.3f} s  {describe(events, line)}" for line in shown]
-    failure = Failure(seed, message, history, str(trace), rounds=rounds)
+    failure = Failure(seed, message, kind, history, str(trace), rounds=rounds, node=end.number("node"),
+                      keys=sorted(set(end.fields.get("keys", "").split())),
+                      transactions=sorted(set(end.fields.get("transactions", "").split())))
     if any(event.kind == "film" for event in events):
         failure.history = []
     save_film(trace, scenario, failure, events, Selection({line[-1]: describe(events, line) for line in shown}))
@@ -236,7 +234,7 @@ def seeds_of(scenario: Scenario, first_seeds: list[int]) -> list[int]:
 def describe_unchecked(program: Path, passed: list[Scenario]) -> str | None:
     """What a pass of these tests, which have just run, leaves open if the program reports no Raft log."""
     scenario = next((each for each in passed if each.name in TESTS_HELPED_BY_REPORTS), None)
-    if not scenario or any(event.kind == "state" and " last=0 " not in event.text
+    if not scenario or any(event.kind == "state" and event.number("last") > 0
                            for event in read_trace(program.with_name(f"{scenario.name}.trace"))):
         return None
     return ("Your program does not report its log, so only its replies were checked. A node that drops acknowledged\n"

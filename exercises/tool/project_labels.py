@@ -15,6 +15,8 @@ PROTOCOL_WORDS = "ONCE GET PUT DEL ADD OK VALUE NONE BEGIN COMMIT CREATE INSERT 
 CARRIED_TYPE = re.compile(r"buf\b|slice|message|msg|packet|frame|enum |char \*|uint8_t \*|const void \*")
 NOT_A_DECISION = re.compile(r"[{}]*|break;|default:|case .*:|"
                             r"(static |enum |void |bool |const |struct |u?int\w* |unsigned |size_t )[\w *]*\(.*[,{}]")
+PLAIN_STATEMENT = re.compile(r"(?!.*\b(if|else|for|while|do|case|return|goto|break|continue|TRY)\b).*;")
+UTILITY_CALLS_MIN = 5
 POSTGRES_TYPES = {"R": "Authentication", "S": "ParameterStatus", "K": "BackendKeyData", "T": "RowDescription",
                   "D": "DataRow", "C": "CommandComplete", "I": "EmptyQueryResponse", "E": "ErrorResponse",
                   "N": "NoticeResponse", "Z": "ReadyForQuery"}
@@ -29,6 +31,7 @@ class Sources:
         functions = re.findall(r"^(\w[^(\n;]*?)\b(\w+)\(([^;{}]*)\)\s*\{", text, re.M)
         self.carried = {name: [re.findall(r"\w+", each)[-1] for each in parameters.split(",")
                                if CARRIED_TYPE.search(each)] for _, name, parameters in functions}
+        self.inline = {name for result, name, _ in functions if "inline" in result}
         # Accessors and encoders. They decide nothing.
         self.helpers = {name for result, name, parameters in functions if self.calls[name] > 1 and (
             not re.search(r"\b(void|bool|status) $", result) or "struct buf *" in parameters)}
@@ -40,13 +43,14 @@ class Sources:
         self.vocabulary = re.compile(f"(?:{'|'.join(sorted(set(re.findall('[A-Z]{2,}', quoted))))})(?![A-Za-z])[ -~]*")
         self.transport: set[str] = set()  # the functions that only carry messages
         self.statement = functools.lru_cache(maxsize=None)(self.read_statement)
+        self.lines_of_block = functools.lru_cache(maxsize=None)(self.read_block)
         self.constant_at = functools.lru_cache(maxsize=None)(self.find_constant)
 
     def read_statement(self, frame: Frame) -> str:
         text = ""
         for line in self.lines[frame.path][frame.line - 1:frame.line - 1 + STATEMENT_LINES_MAX]:
             text = f"{text} {line.strip()}".strip()
-            if text.count("(") <= text.count(")"):
+            if text.count("(") <= text.count(")") and not text.endswith(("=", "&&", "||")):
                 break
         return text
 
@@ -91,10 +95,35 @@ class Sources:
                        if '"' in self.statement(stack[up]) or not self.passes_whole(stack[up])), at)
         return stack[author if '"' in self.statement(stack[author]) else at:]
 
-    def decisions(self, ran: Iterable[Frames]) -> list[Frame]:
-        """The first lines of the basic blocks, without those that only send, and without one-line helpers."""
-        return [frame for frame in dict.fromkeys(frame for path in ran for frame in path)
-                if frame.function not in self.transport and not NOT_A_DECISION.fullmatch(self.statement(frame))]
+    def is_utility(self, function: str) -> bool:
+        """Whether it is inline, or is called from many places."""
+        return function in self.inline or self.calls[function] >= UTILITY_CALLS_MIN
+
+    def start_of_statement(self, frame: Frame) -> Frame:
+        lines, number = self.lines[frame.path], frame.line
+        while number > 1 and lines[number - 2].endswith((",", "=", "&&", "||", "(")):
+            number -= 1
+        return frame._replace(line=number)
+
+    def read_block(self, start: Frame, stopped_at: Frames) -> Frames:
+        """The statements of a basic block. Only its first line is recorded; the source shows which follow it."""
+        lines = self.lines[start.path]
+        stops = set(map(self.start_of_statement, stopped_at))
+        block = [self.start_of_statement(start)]
+        depth = indentation(lines[block[0].line - 1])
+        for number, text in enumerate(lines[block[0].line:], block[0].line + 1):
+            if block[-1] in stops or not PLAIN_STATEMENT.fullmatch(self.statement(block[-1])):
+                break
+            if not text.strip() or indentation(text) > depth or text.lstrip().startswith("/"):
+                continue
+            if indentation(text) < depth:
+                break
+            block.append(start._replace(line=number))
+        return tuple(line for line in block if not NOT_A_DECISION.fullmatch(self.statement(line)))
+
+
+def indentation(line: str) -> int:
+    return len(line) - len(line.lstrip())
 
 
 def postgres_messages(data: bytes) -> str:
@@ -108,6 +137,12 @@ def postgres_messages(data: bytes) -> str:
     return ", ".join(dict.fromkeys(names))
 
 
+def result_in(message: Event) -> str:
+    """The result of an entry that was just applied, if the message ends with it."""
+    results = [each.result for cause in message.causes for each in cause.effects if each.result]
+    return next((result for result in results if message.data.rstrip(b"\0").endswith(result.encode())), "")
+
+
 def printable(sources: Sources, event: Event) -> str:
     """The text in a message. Among binary fields, it must begin with a word that the program knows."""
     text = event.data.decode("latin-1")
@@ -115,7 +150,7 @@ def printable(sources: Sources, event: Event) -> str:
         text = " ".join(re.findall(r"[ -~]{2,}", text)) or text.strip("\n")
     else:
         found = sources.vocabulary.search(text) or re.search(r"[a-z][a-z_ ]{6}[ -~]*", text)
-        text = found[0] if found else ""
+        text = found[0] if found else result_in(event)
     text = re.sub(r"[^ -~]", "?", re.sub(r"(\S{10})\S{14,}", r"\1…", text).replace("…", "...")).strip()
     return text if len(text) <= TEXT_MAX else text[:TEXT_MAX - 3] + "..."
 
@@ -131,7 +166,7 @@ def label_events(events: list[Event], sources: Sources) -> None:
         {label[0].function for label in labels.values()}) == 1
     # Those that run for all messages choose the handler.
     paths = {each.receipt.ran[0] for each in messages if is_queued and each.receipt and each.receipt.ran}
-    dispatchers = set.intersection(*({frame.function for frame in path} for path in paths)) if paths else set()
+    dispatchers = set.intersection(*({each.start.function for each in path} for path in paths)) if paths else set()
     broadcasts = {labels.get(one.stack, ())[:1] for one, two in zip(messages, messages[1:])
                   if (one.node, one.us, one.stack) == (two.node, two.us, two.stack) and one.peer != two.peer}
     for event in events:
@@ -145,11 +180,15 @@ def label_events(events: list[Event], sources: Sources) -> None:
             if event.is_request or event.is_reply or event.text and is_call:
                 continue  # its text says more
             if event.receipt and is_queued:
-                branches = collections.Counter(frame.function for frame in sources.decisions(event.receipt.ran[:1]))
+                starts = dict.fromkeys(block.start for path in event.receipt.ran[:1] for block in path)
+                branches = collections.Counter(each.function for each in starts if sources.lines_of_block(each, ()) and
+                                               each.function not in sources.transport)
                 event.word = next((f"for {name}" for name, count in branches.items()
                                    if count > 1 and name not in dispatchers and name not in sources.helpers), "")
             if event.label and not event.word:
                 event.word = sources.constant_at(event.label[0]) or event.label[0].function
+            if "snap" in event.word.lower():
+                event.text = ""  # the first key of a snapshot says nothing about it
 
 
 def name_of(node: int) -> str:
@@ -166,7 +205,7 @@ def content_of(message: Event) -> str:
 
 def fate_of(event: Event) -> str:
     return {"": "", "late": f"arrives after {duration(event.delay_us)}", "held": "held up", "lost": "lost",
-            "on its way": "", "unread": "arrives, but is not consumed",
+            "on its way": "on its way", "unread": "arrives, but is not consumed",
             "failed": "fails", "undone": "undone by a power cut", "torn": "torn by a power cut"}[event.fate]
 
 
@@ -177,6 +216,10 @@ def describe(event: Event) -> str:
     elif event.kind == "timer":
         text = f"node {event.node}: timer {event.word}".strip() + f", after {duration(event.delay_us)}" * (
             event.delay_us > 0)
+    elif event.kind == "apply":
+        return f'node {event.node} applies entry {event.entry}: "{event.text[:2 * TEXT_MAX]}" -> "{event.result}"'
+    elif event.kind == "boot":
+        return f"node {event.node} starts"
     else:
         text = f"node {event.node}: {event.text}"
     text += f" [{fate_of(event)}]" * bool(fate_of(event)) + f" [{event.repeats} times]" * (event.repeats > 1)
@@ -190,7 +233,11 @@ def is_visible(event: Event) -> bool:
     """Ticks that do nothing, and the timers of lib/, are left out."""
     if event.kind == "timer":
         return bool(event.effects) or any(event.ran) and not 0 < event.delay_us <= 20_000
-    return event.kind in ("message", "disk")
+    return event.kind in ("message", "disk", "apply")
+
+
+def numbered(event: Event) -> str:
+    return f"{event.us / 1e6:10.4f} s  {f'#{event.number}':<8} {describe(event)}"
 
 
 def listing(events: Iterable[Event], sources: Sources, with_delays: bool = False) -> Iterator[str]:
@@ -198,7 +245,7 @@ def listing(events: Iterable[Event], sources: Sources, with_delays: bool = False
     seen = set()
     for event in filter(is_visible, events):
         delay = f"  (+{duration(event.delay_us)})" * (with_delays and event.has_arrived)
-        yield f"{event.us / 1e6:10.4f} s  {f'#{event.number}':<8} {describe(event)}{delay}"
+        yield numbered(event) + delay
         if event.kind == "message" and event.label and not event.is_reply and event.label[0] not in seen:
             seen.add(event.label[0])
             yield f"{'':27}{sources.statement(event.label[0])}"

@@ -10,12 +10,14 @@ from pathlib import Path
 from typing import Iterable, NamedTuple
 
 from chapter import Trouble
-from project_build import PROJECT, STAGES, page_of, stages_before
+from project_build import PROJECT, STAGES, page_of
 from project_steps import steps_of
 
 FOLDER = PROJECT / "mistakes"
+HUNT_MARK = ".planted"  # in the folder of a hunt
 ENTRY = re.compile(r"= (?P<name>[a-z-]+), step (?P<step>\d): (?P<title>.+)\n(?P<cause>.+)\n"
-                   r"! (?:harmless|(?P<test>\S+): (?P<symptom>.+))\n(?P<edits>(?:@ .+\n(?:- .+\n\+.*\n)+)*)")
+                   r"! (?:harmless|(?P<test>\S+), (?P<kind>\S+): (?P<symptom>.+))\n"
+                   r"(?P<edits>(?:@ .+\n(?:- .+\n\+.*\n)+)*)")
 
 Edit = tuple[str, str, str]  # file, old text, new text
 
@@ -27,6 +29,7 @@ class Mistake(NamedTuple):
     title: str
     cause: str
     test: str | None  # that catches it; None if it does no harm in the reference's design
+    kind: str | None  # of that failure; see project_trace.py
     symptom: str  # the first sentence of that test's message
     edits: list[Edit]  # none in a handout
 
@@ -48,7 +51,7 @@ def mistakes_of(stage: int) -> list[Mistake]:
         edits = [(file, old, new.strip()) for file, pairs in re.findall(r"^@ (.+)\n([^@]+)", entry["edits"], re.M)
                  for old, new in re.findall(r"^- (.+)\n\+(.*)", pairs, re.M)]
         mistakes.append(Mistake(stage, int(entry["step"]), entry["name"], entry["title"], entry["cause"],
-                                entry["test"], entry["symptom"] or "", edits))
+                                entry["test"], entry["kind"], entry["symptom"] or "", edits))
     return mistakes
 
 
@@ -72,23 +75,6 @@ def apply_edits(folder: Path, edits: Iterable[Edit]) -> None:
 def symptom_of(message: str) -> str:
     """The first sentence."""
     return re.split(r"(?<=\.) (?=[A-Z])", message.split("\n")[0])[0]
-
-
-def kind_of(message: str) -> str:
-    """The symptom without what differs between runs: numbers, keys, and all of a quotation but its first word."""
-    symptom = re.sub(r'"(?:ONCE \S+ \d+ )?([A-Z]*)[^"]*"', r'"\1"', symptom_of(message))
-    return re.sub(r"[\w-]*\d[\w-]*", "N", symptom)
-
-
-def similar_mistakes(stage: int, test: str, message: str) -> list[Mistake]:
-    """The mistakes with this kind of symptom, from the latest stage that has any. A wrong reply says little by
-    itself, so it selects only the mistakes that the same test finds, if there are such."""
-    for each in (stage, *reversed(stages_before(stage))):
-        if found := [mistake for mistake in mistakes_of(each) if kind_of(mistake.symptom) == kind_of(message)]:
-            if message.startswith("Client "):
-                found = [mistake for mistake in found if mistake.test == test] or found
-            return sorted(found, key=lambda mistake: (mistake.symptom != symptom_of(message), mistake.test != test))
-    return []
 
 
 def describe_mistake(mistake: Mistake) -> list[str]:

@@ -12,7 +12,8 @@ A record is a line with the fields of Record. Its kind is one of lib/probe.h, or
 
   [ ]  a window begins or ends      b  a node starts         B  the basic blocks that have run since the last B
   T    line `object` of the trace   F  a disk operation      U  a power cut has undone or torn write number `object`
-  L    a node's reported log: the commit index, the index before the first entry given, and the entries' terms
+  E    a node applies entry `object`; `length` is 1 if it is the first to do so
+  L    a node's reported log: the applied and commit indexes, the index before the first entry given, and the terms
   =    defines a list of addresses, to which later records refer by its number
 """
 from __future__ import annotations
@@ -51,7 +52,7 @@ class Record(NamedTuple):
     object: int  # an address, or the number of one direction of a connection; number ^ 1 is the other direction
     offset: int
     length: int  # of a disk operation: its status
-    text: str  # of a write: its first bytes, in hexadecimal
+    text: str  # of a write: its first bytes, in hexadecimal; of F: operation, path and text; of E: command and reply
 
 
 class Frame(NamedTuple):
@@ -60,23 +61,35 @@ class Frame(NamedTuple):
     line: int
 
     @property
+    def file(self) -> str:
+        return os.path.basename(self.path)
+
+    @property
     def place(self) -> str:
-        return f"{os.path.basename(self.path)}:{self.line}"
+        return f"{self.file}:{self.line}"
+
+
+class Block(NamedTuple):
+    start: Frame
+    site: Frame | None  # from which its function was called, if that is in the learner's files
 
 
 Frames = tuple[Frame, ...]
+Blocks = tuple[Block, ...]
 
 
 class Recording(NamedTuple):
     records: list[Record]
     frames: dict[int, Frames]  # by the number of a list of addresses: those in the learner's files
+    blocks: dict[int, Blocks]  # likewise, for the records of kind B
     folder: Path
 
 
 def build_replay(program: Path) -> Path:
     folder = folder_of(program)
     # With DWARF 5, addr2line 2.40 takes the functions of headers for those of the file that includes them.
-    flags = ["-iquote", str(folder), "-w", "-O0", "-gdwarf-4", "-fsanitize-coverage=trace-pc"]
+    flags = ["-iquote", str(folder), "-w", "-O0", "-gdwarf-4", "-fno-omit-frame-pointer",
+             "-fsanitize-coverage=trace-pc"]
     own = compile_files(files_in(folder, "*.c"), flags, is_checked=False)
     probed = compile_files([Path(name) for name in PROBED], ["-iquote", SIMULATOR, "-w", "-DCAIRN_PROBES"],
                            is_checked=False)
@@ -97,8 +110,8 @@ def merge_windows(windows: Sequence[Window]) -> list[Window]:
     return [*merged[1 - WINDOWS_MAX:], last]
 
 
-def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[int, Frames]:
-    """Without addr2line, all lists are empty."""
+def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[int, Frame]:
+    """The addresses in the learner's files; none without addr2line."""
     frames: dict[int, Frame] = {}
     if shutil.which("addr2line"):
         symbols = subprocess.check_output(["nm", replay], text=True)
@@ -114,13 +127,14 @@ def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[i
                 name = os.path.normpath(found[1])
                 if path := next((own[end] for end in own if name.endswith(end)), ""):
                     frames[offset] = Frame(function, path, int(found[2]))
-    return {0: (), **{key: tuple(frames[each] for each in offsets if each in frames) for key, offsets in lists.items()}}
+    return frames
 
 
 def check_replay(original: Path, replayed: Path) -> None:
     """The simulator's hash would also differ for padding that is not initialized, so the traces are compared."""
     with original.open("rb") as first, replayed.open("rb") as second:
-        for line, again in zip(first, second):
+        lines, repeats = ((line for line in file if not line.startswith(b"fields\t")) for file in (first, second))
+        for line, again in zip(lines, repeats):
             if line.startswith(b"frame\t") or not line.endswith(b"\n"):
                 return
             if line != again and again.endswith(b"\n"):
@@ -151,5 +165,11 @@ def record(program: Path, arguments: Sequence[str], trace: Path, windows: Sequen
         if row[0] == "=":
             lists[int(row[1])] = [int(word) for word in row[2:]]
         else:
-            records.append(Record._make([row[0], *map(int, row[1:9]), row[9]]))
-    return Recording(records, symbolize(replay, folder_of(program), lists), folder_of(program))
+            records.append(Record._make([row[0], *map(int, row[1:9]), "\t".join(row[9:])]))
+    known = symbolize(replay, folder_of(program), lists)
+    frames = {key: tuple(known[each] for each in offsets if each in known) for key, offsets in lists.items()}
+    blocks = {}
+    for key in {each.addresses for each in records if each.kind == "B"}:
+        pairs = zip(lists[key][::2], lists[key][1::2])
+        blocks[key] = tuple(Block(known[start], known.get(site)) for start, site in pairs if start in known)
+    return Recording(records, {0: (), **frames}, blocks, folder_of(program))

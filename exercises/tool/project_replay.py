@@ -1,29 +1,27 @@
-"""Replays a failed run of the project, and adds its messages, timers and disk operations to the report, the trace
-and the film."""
+"""Replays a failed run of the project, and selects the messages, timers and disk operations for its film."""
 from __future__ import annotations
 
 import collections
-import re
 from pathlib import Path
-from typing import Hashable, Iterable, Iterator
+from typing import Hashable, Iterable
 
 from chapter import Trouble
-from film_cluster import Exchange, Replay, Selection, exchanges_in
+from film_cluster import Replay, Selection
 from film_panels import changes
-from project_events import GROUP_SIZE, Event, Run
-from project_grade import (TOPIC_ALWAYS_SHOWN, TRACE_BYTES_READ, Event as Line, Failure, Scenario,
-                           describe as describe_lines, format_rounds, read_trace, save_film, select_history)
-from project_labels import Sources, describe, is_visible, label_events, listing
+from project_events import Event, Run
+from project_explain import Case
+from project_grade import TOPIC_ALWAYS_SHOWN, Scenario, describe as describe_lines, format_rounds, select_history
+from project_labels import Sources, describe, is_visible, label_events
+from project_moments import find_moments
 from project_record import FOREVER_US, Window, record
-from project_stalls import Finding, describe_ending, describe_finding, find_causes, key_of
+from project_stalls import key_of
+from project_trace import RUNAWAYS, Exchange, Kind, Line, format_line, group_of
 
-STALL = re.compile(r'(for|within|After|in) \d+ s\b|(no reply|"UNAVAILABLE[^"]*"); expected|not answered|'
-                   r"the program used")
 MARGIN_US, LAST_US, LAST_LINES, STALL_US = 15_000, 1_500_000, 250, 5_000_000
 RECORDS_AROUND, RECORDS_LAST, RECORDS_STALLED = 2_500, 60_000, 16_000
 STALLED_CPU_S = 2
-CHANGES_SHOWN, LAST_EVENTS_SHOWN, CHAIN_SHOWN, LOSSES_SHOWN, REPEATS_SHOWN = 8, 8, 14, 3, 6
-ATTEMPTS, REQUESTS_FOLLOWED = 9, 3
+CHANGES_SHOWN, CHAIN_SHOWN, LOSSES_SHOWN, REPEATS_SHOWN = 8, 14, 3, 6
+REQUESTS_FOLLOWED = 3
 
 
 def arguments_of(scenario: Scenario, seed: int, rounds: list[int] | None) -> list[str]:
@@ -36,7 +34,7 @@ def replay_of(program: Path, arguments: list[str], path: Path, trace: list[Line]
     run, sources = Run(recording), Sources(recording.folder)
     if not run.windows:
         raise Trouble("The replay ended before that moment.")
-    run.settle_fates({line.node: at for at, line in enumerate(trace) if line.kind == "crash"})
+    run.settle_fates(trace)
     label_events(run.events, sources)
     return Replay(run, sources, exchanges)
 
@@ -46,7 +44,7 @@ def write_trace(path: Path, trace: list[Line], run: Run) -> None:
     added = [(each.line, 0, f"{'file' if each.kind == 'disk' else each.kind}\t{each.us // 1000}\t"
               f"{each.node if each.node < 100 else 0}\t#{each.number}\t{describe(each)}")
              for each in run.events if is_visible(each) and each.line < len(trace)]
-    lines = [(at, 1, "\t".join(map(str, line)).replace("\n", "\v")) for at, line in enumerate(trace)]
+    lines = [(at, 1, format_line(line)) for at, line in enumerate(trace)]
     path.write_text("".join(f"{text}\n" for _, _, text in sorted(lines + added, key=lambda each: each[:2])))
 
 
@@ -62,25 +60,33 @@ def show_causes_of_changes(selection: Selection, run: Run, trace: list[Line], po
 class Investigation:
     """Chooses what to record, and then what to show."""
 
-    def __init__(self, scenario: Scenario, failure: Failure) -> None:
-        self.scenario, self.trace = scenario, read_trace(Path(failure.trace))
-        trace = self.trace
-        self.has_verdict = bool(trace) and trace[-1].kind == "failed"
-        self.topic = trace[-1].topic if self.has_verdict else ""
-        self.is_stall = bool(STALL.search(failure.message))
-        self.culprit = next((line.node for line in trace if line.kind == "rule"), 0)
+    def __init__(self, case: Case) -> None:
+        self.case, self.scenario, self.trace, self.exchanges = case, case.scenario, case.trace, case.exchanges
+        trace, failure = case.trace, case.failure
+        self.is_stall = failure.kind == Kind.NO_PROGRESS or failure.kind in RUNAWAYS
+        self.culprit = 0 if self.is_stall else failure.node
+        self.moments = find_moments(case)
+        self.described: set[Event] = set()  # those whose code the report has shown
+        self.followed: list[Event] = []  # the requests whose way is shown
         self.selection = Selection({line[-1]: describe_lines(trace, line)
-                                    for line in select_history(trace, self.topic)})
-        if names := set(re.findall(r"\bT\d+", failure.message)):  # the transactions of a cycle
-            own = [at for at, line in enumerate(trace) if line.topic in names and line.kind in ("reply", "unknown")]
+                                    for line in select_history(trace, case.topic)})
+        if failure.transactions:
+            own = [at for at in case.requests if trace[at].kind in ("reply", "unknown")]
             self.selection.lines = {at: trace[at].text for at in own[-40:]} or self.selection.lines
-        self.exchanges = exchanges_in(trace)
         if self.is_stall:
             self.add_stall()
         else:
             self.add_summarized_requests()
         self.chosen = [each for each in self.exchanges if {each.sent, each.ended} & self.selection.lines.keys()]
         self.add_changes_and_losses()
+        self.replay = replay_of(case.program, arguments_of(case.scenario, failure.seed, failure.rounds),
+                                Path(failure.trace), trace, self.exchanges, self.windows(),
+                                CAIRN_RECORD_CPU_S=STALLED_CPU_S if self.is_stall else 0)
+        self.show_requests(self.replay)
+        show_causes_of_changes(self.selection, self.replay.run, trace, self.changes)
+        self.show_disks(self.replay.run)
+        case.numbers = {each.line: each.number for each in self.replay.run.events
+                        if each.kind == "apply" and not each.is_echo}
 
     def add_stall(self) -> None:
         """Of the many attempts that got no reply, only the last one is shown."""
@@ -94,11 +100,10 @@ class Investigation:
 
     def add_changes_and_losses(self) -> None:
         lines, trace = self.selection.lines, self.trace
-        groups = {(node - 1) // GROUP_SIZE for node in ([self.culprit] if self.culprit else
-                                                        [trace[at].node for at in lines] or [1])}
+        groups = set(map(group_of, [self.culprit] if self.culprit else [trace[at].node for at in lines] or [1]))
         first = 0 if self.culprit else min(lines, default=0)
         own = {at: change for at, change in changes(trace)
-               if at >= first and (change["node"] - 1) // GROUP_SIZE in groups}
+               if at >= first and group_of(change["node"]) in groups}
         # A node that is cut off starts one election after another. Only those that someone follows are of interest.
         self.changes = [at for at, after in zip(own, [*list(own)[1:], None]) if "election" not in own[at]["word"] or
                         (trace[after].ms if after else trace[-1].ms + self.is_stall * MARGIN_US) <=
@@ -111,17 +116,24 @@ class Investigation:
         trace = self.trace
         spans = [(trace[each.sent].ms, trace[each.ended or each.sent].ms) for each in self.chosen]
         spans += [(trace[at].ms, trace[at].ms) for at in self.selection.lines]
-        spans += spans[:len(self.chosen)][-REQUESTS_FOLLOWED:] * 3  # windows that overlap add up their limits
+        spans += [(trace[at].ms, trace[at].ms) for at in self.case.entries]
+        # Windows that overlap add up their limits.
+        spans += [(trace[each.sent].ms, trace[each.ended or each.sent].ms) for each in self.followed_requests()] * 3
+        spans += [(moment.us // 1000 - MARGIN_US // 1000, moment.us // 1000) for moment in self.moments] * 3
         windows = [Window(first * 1000 - MARGIN_US // 3, last * 1000 + MARGIN_US, RECORDS_AROUND)
                    for first, last in spans]
         end_us = trace[-1].ms * 1000 + 999 if trace else 0
-        if self.is_stall and not self.has_verdict:  # it ran out of CPU time
+        if self.case.failure.kind in RUNAWAYS:
             return [*windows, Window(self.last_good_ms * 1000 - MARGIN_US, FOREVER_US, RECORDS_STALLED)]
         if self.is_stall:
             onset = Window(self.last_good_ms * 1000, end_us, 2 * RECORDS_AROUND)
-            return [*windows, onset, Window(end_us - STALL_US, end_us, RECORDS_STALLED)]
+            # A busy cluster fills the window early, so it begins with an attempt.
+            sent_us = [trace[each.sent].ms * 1000 for each in self.attempts()]
+            start_us = next((us for us in sent_us if us >= end_us - STALL_US), max(sent_us, default=0))
+            is_recent = start_us >= end_us - 3 * STALL_US
+            return [*windows, onset, Window(start_us if is_recent else end_us - STALL_US, end_us, 2 * RECORDS_STALLED)]
         start_us = max(end_us - LAST_US, trace[-LAST_LINES].ms * 1000 - MARGIN_US if len(trace) > LAST_LINES else 0)
-        is_timed = self.has_verdict or bool(trace) and trace[-1].kind == "frame"
+        is_timed = self.case.end.kind in ("failed", "frame")
         return [*windows, Window(start_us, end_us if is_timed else FOREVER_US, RECORDS_LAST)]
 
     def add_summarized_requests(self) -> None:
@@ -138,18 +150,36 @@ class Investigation:
                         key=lambda at: trace[at].ms - trace[quiet[at].sent].ms)[-1:]
         lines.update({at: trace[at].text for at in added})
 
+    def own_requests(self) -> list[Exchange]:
+        return [each for each in self.chosen if self.trace[each.sent].topic != TOPIC_ALWAYS_SHOWN and not self.is_stall]
+
+    def followed_requests(self) -> list[Exchange]:
+        """The last write and the last few requests. Of transactions, the commits and the reads of keys at fault."""
+        own = self.own_requests()
+        if self.case.failure.transactions:
+            return [each for each in own if each.request == "COMMIT" or
+                    each.request.startswith("GET ") and self.case.names_key(each.request)][-2 * REQUESTS_FOLLOWED:]
+        writes = [each for each in own if not each.request.startswith(("GET ", "SELECT "))]
+        return writes[-1:] + own[-REQUESTS_FOLLOWED:]
+
+    def attempts(self) -> list[Exchange]:
+        """The requests on the topic of a stall that were not served, or else those that are still open."""
+        own = [each for each in self.exchanges if self.case.topic in ("", self.trace[each.sent].topic)]
+        failed = [each for each in own if each.ended and
+                  (each.reply is None or each.reply.startswith(("UNAVAILABLE", "ABORTED")))]
+        return failed or [each for each in own if not each.ended] or own[-1:]
+
     def show_requests(self, replay: Replay) -> None:
-        """Follows the last write and the last few requests. Of a step that repeats, the first and the last remain."""
-        own = [each for each in self.chosen if self.trace[each.sent].topic != TOPIC_ALWAYS_SHOWN and not self.is_stall]
-        followed = [*[each for each in own if not each.request.startswith("GET ")][-1:], *own[-REQUESTS_FOLLOWED:]]
+        """Of a step that repeats, the first and the last remain."""
+        own, followed = self.own_requests(), self.followed_requests()
         announced = [each for each in replay.run.events if each.is_request and each.line - 1 in self.selection.lines and
                      self.trace[each.line - 1].kind == "note"]
-        detailed = [*announced, *(replay.requests.get(each.sent) for each in followed)]
+        self.followed = announced + [replay.requests[each.sent] for each in followed if each.sent in replay.requests]
         for request in [*announced, *(replay.requests[each.sent] for each in own if each.sent in replay.requests)]:
             caused, needed = replay.run.follow(request)
             self.selection.unfolded.update(each for each in caused if each.kind == "disk" and each.fate)
             alike: dict[Hashable, list[Event]] = collections.defaultdict(list)
-            for each in caused if request in detailed or self.scenario.nodes == 1 else []:
+            for each in caused if request in self.followed or self.scenario.nodes == 1 else []:
                 if self.scenario.nodes == 1 or each.kind != "disk" and (each in needed or not needed):
                     alike[key_of(each), each.text].append(each)
             for events in alike.values():
@@ -169,70 +199,3 @@ class Investigation:
             elif self.scenario.nodes == 1 or line.node == self.culprit:
                 self.selection.unfolded.update(each for each in own if each.line > at and each.us // 1000 == line.ms and
                                                each.ancestors(4 * CHAIN_SHOWN)[0].kind == "boot")
-
-    def show_end(self, replay: Replay) -> Iterator[str]:
-        """For a broken rule or a crash: what that node was handling."""
-        inputs = [each for each in replay.run.events if each.kind in ("receipt", "timer", "boot") and
-                  each.node == (self.culprit or each.node) and (each.kind != "timer" or is_visible(each))]
-        if not inputs or inputs[-1].us // 1000 < self.trace[-1].ms:
-            return
-        last = inputs[-1]
-        own = [each for each in replay.run.events if is_visible(each) and last.node in (each.node, each.peer) and
-               not (each.is_request or each.is_reply)]
-        chain = [each for each in last.ancestors(CHAIN_SHOWN) + last.descendants(CHAIN_SHOWN)[1:] if is_visible(each)]
-        self.selection.shown.update(own[-LAST_EVENTS_SHOWN:])
-        self.selection.unfolded.update(chain)
-        if last.kind != "boot":
-            self.selection.marks[last.causes[0] if last.kind == "receipt" else last] = (
-                f"Node {last.node} fails while it handles this")
-            yield from listing([each for each in chain if each.kind != "disk"][-LAST_EVENTS_SHOWN:], replay.sources)
-            if ending := describe_ending(last, replay.sources):
-                yield from (f"    The last branches that node {last.node} takes:", *ending)
-
-    def show_stall(self, replay: Replay) -> list[Finding]:
-        def last_attempts(exchanges: list[Exchange]) -> list[Event]:
-            return [replay.requests[each.sent] for each in exchanges if each.sent in replay.requests and
-                    self.topic in ("", self.trace[each.sent].topic) and
-                    (each.ended is None or self.trace[each.ended].kind != "reply")][-ATTEMPTS:]
-
-        attempts = last_attempts([each for each in self.exchanges if each.ended]) or last_attempts(self.exchanges)
-        findings = find_causes(replay.run, attempts)
-        for finding in findings:
-            self.selection.unfolded.update(finding.events)
-            if finding.events:
-                self.selection.marks[finding.events[0]] = finding.title
-            self.selection.marks.update({each: "Its receiver sends nothing" for each in finding.unanswered})
-        return findings
-
-    def select(self, replay: Replay) -> dict[str, list[str]]:
-        """Completes the selection, and returns sections for the report."""
-        self.show_requests(replay)
-        show_causes_of_changes(self.selection, replay.run, self.trace, self.changes)
-        self.show_disks(replay.run)
-        if self.is_stall:
-            return {each.title: describe_finding(each, replay.sources) for each in self.show_stall(replay)}
-        if self.culprit or not self.has_verdict:
-            return {"What led to it": list(self.show_end(replay))}
-        lost = [each for each in replay.run.events
-                if each.fate in ("undone", "torn") and each in self.selection.unfolded]
-        return {"Writes that did not survive": list(listing(lost[-LOSSES_SHOWN:], replay.sources))}
-
-
-def add_replay(program: Path, scenario: Scenario, failure: Failure, command: str) -> dict[str, list[str]]:
-    """Rewrites the trace and the film, and returns sections for the report. `command` repeats the run as a film."""
-    is_cut = "printed or logged more than" in failure.message or Path(failure.trace).stat().st_size > TRACE_BYTES_READ
-    if not failure.film or is_cut:  # a program that is blocked has no film
-        return {}
-    try:
-        case, path = Investigation(scenario, failure), Path(failure.trace)
-        replay = replay_of(program, arguments_of(scenario, failure.seed, failure.rounds), path, case.trace,
-                           case.exchanges, case.windows(), CAIRN_RECORD_CPU_S=STALLED_CPU_S * case.is_stall)
-        sections = case.select(replay)
-        messages = save_film(path, scenario, failure, case.trace, case.selection, replay, command)
-        write_trace(path, case.trace, replay.run)
-    except Exception as error:  # the labels are guessed from any C source, and must never cost the verdict
-        reason = str(error) if isinstance(error, Trouble) else f"The tool has failed: {error!r}"
-        return {"The trace and the film have no messages": [f"  {line}" for line in reason.splitlines()[-5:]]}
-    if messages != failure.film:
-        sections["A film of their messages"] = [f"  {messages}"]
-    return sections

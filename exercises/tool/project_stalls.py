@@ -4,11 +4,13 @@ from __future__ import annotations
 import collections
 from typing import Hashable, Iterator, NamedTuple, Sequence
 
+from project_calls import Calls
 from project_events import Event, Run
-from project_labels import Sources, content_of, duration, is_visible, listing, name_of
+from project_labels import content_of, duration, is_visible, listing, name_of
+from project_trace import Line, group_of
 
 STORM_REPEATS_MIN, CYCLE_MAX = 50, 12
-STORY_EVENTS_MAX, STORY_LINES_MAX, TIMER_STORIES, ENDINGS, ENDING_LINES = 400, 14, 2, 2, 4
+STORY_EVENTS_MAX, STORY_LINES_MAX, TIMER_STORIES, ENDINGS, HANDLER_LINES = 400, 14, 2, 2, 10
 
 
 class Finding(NamedTuple):
@@ -16,6 +18,8 @@ class Finding(NamedTuple):
     events: list[Event]
     unanswered: list[Event]  # those of them whose receivers did nothing
     answered: Sequence[Event] = ()  # others whose handlers are of interest
+    applied: Sequence[Event] = ()
+    story: Sequence[Event] = ()  # of a request: with its retries
 
 
 def key_of(event: Event) -> Hashable:
@@ -61,7 +65,7 @@ def without_repeats(story: list[Event]) -> list[Event]:
     """Only the first of the events that are alike."""
     alike: dict[Hashable, list[Event]] = collections.defaultdict(list)
     for event in story:
-        if is_visible(event) and (event.kind != "disk" or event.fate):
+        if is_visible(event) and not event.is_echo and (event.kind != "disk" or event.fate):
             alike[key_of(event), event.text].append(event)
     for first, *others in alike.values():
         first.repeats = 1 + len(others)
@@ -69,15 +73,32 @@ def without_repeats(story: list[Event]) -> list[Event]:
     return kept if len(kept) <= STORY_LINES_MAX else kept[:STORY_LINES_MAX // 2] + kept[-STORY_LINES_MAX // 2:]
 
 
-def find_request(run: Run, attempts: list[Event]) -> Finding | None:
+def describe_routing(story: list[Event], states: dict[int, Line]) -> str:
+    """Says so if the gateway has forwarded the request to a group, but not to its leader."""
+    gateway = story[0].peer
+    asked = {each.peer for each in story if each.kind == "message" and each.node == gateway and not each.is_reply}
+    if len(set(map(group_of, asked))) != 1:
+        return ""
+    leaders = {node for node, state in states.items() if state.fields["role"] == "leader" and
+               group_of(node) == group_of(min(asked))}
+    if len(leaders) != 1 or leaders & {gateway, *asked}:
+        return ""
+    names = " and ".join(map(name_of, sorted(asked)))
+    return f". Node {gateway} asked {names}, but never the leader, node {min(leaders)}"
+
+
+def find_request(run: Run, attempts: list[Event], states: dict[int, Line]) -> Finding | None:
     """Of the client's last attempts, the one that got furthest."""
     stories = [run.follow(request)[0] for request in attempts]
     if not stories:
         return None
     story = max(reversed(stories), key=lambda each: len(without_repeats(each)))
     shown = without_repeats(story)
-    return Finding("What became of the request, in the attempt that got furthest", shown,
-                   unanswered_in(shown) or [each for each in shown[-1:] if each.is_request and each.receipt])
+    applied = [each for each in shown if each.kind == "apply"]
+    # If an entry was applied, replication works, and an acknowledgment without an answer is normal.
+    unanswered = unanswered_in([each for each in shown if not (applied and each.is_within_group)])
+    return Finding("What became of the request, in the attempt that got furthest" + describe_routing(story, states),
+                   shown, unanswered, story[:1], applied[-ENDINGS:], story)
 
 
 def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
@@ -95,12 +116,16 @@ def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
                       shown, unanswered_in(shown))
 
 
-def find_causes(run: Run, attempts: list[Event]) -> list[Finding]:
-    """Looks at the last window. `attempts` are the last requests of the client that gave up."""
+def find_causes(run: Run, attempts: list[Event], states: dict[int, Line], working: set[int]) -> list[Finding]:
+    """Looks at the last window. `attempts` are the last requests of the client that gave up, and `states` the last
+    reports of the running nodes. The groups in `working` replicate as they should, so their timers are left out."""
     events = [each for each in run.events if each.us >= run.windows[-1][0]]
-    if storm := find_storm(events):
+    storm = find_storm(events)
+    are_retries = storm and attempts and any(each.kind == "timer" for each in storm.events)
+    if storm and not are_retries:
         return [storm]
-    findings = [*filter(None, [find_request(run, attempts)]), *find_timer_stories(events)]
+    stuck = [each for each in events if group_of(each.node) not in working]
+    findings = [*filter(None, [find_request(run, attempts, states)]), *find_timer_stories(stuck)]
     sent = [each for each in run.events if each.kind == "message" and not (each.is_request or each.is_reply)]
     if sent and sent[-1].us < run.windows[-1][0]:
         last = [each for each in sent[-1].ancestors(CYCLE_MAX) if is_visible(each)]
@@ -109,20 +134,14 @@ def find_causes(run: Run, attempts: list[Event]) -> list[Finding]:
     return findings
 
 
-def describe_ending(receipt: Event, sources: Sources) -> list[str]:
-    """The last branches of a handler. Those of the function that reads from the stream come later, and are left out."""
-    frames = sources.decisions(receipt.ran)
-    reader = next((path[0].function for path in receipt.ran if path), "")
-    frames = [frame for frame in frames if frame.function != reader and frame.function not in sources.helpers] or frames
-    return [f"{'':6}{frame.function} {frame.place}: {sources.statement(frame)}"[:160]
-            for frame in frames[-ENDING_LINES:]]
-
-
-def describe_finding(finding: Finding, sources: Sources) -> list[str]:
-    lines = list(listing(finding.events, sources))
-    for message in [*finding.unanswered, *finding.answered]:
-        ending = describe_ending(message.receipt, sources) if message.receipt else []
-        lines += [f"    {name_of(message.peer).capitalize()} reads #{message.number}, {content_of(message)}" +
-                  ", and sends nothing" * (message in finding.unanswered) +
-                  f".{' The last branches that it takes:' * bool(ending)}", *ending]
+def describe_finding(finding: Finding, calls: Calls) -> list[str]:
+    lines = list(listing(finding.events, calls.sources))
+    for message in dict.fromkeys([*finding.unanswered, *finding.answered]):
+        if message.receipt:
+            tree = calls.describe([*message.receipt.ran, *message.receipt.continued], HANDLER_LINES)
+            silence = ", and sends nothing" if message in finding.unanswered else ""
+            reader = name_of(message.peer).capitalize()
+            lines += [f"    {reader} reads #{message.number}, {content_of(message)}{silence}:", *tree]
+    for event in finding.applied:
+        lines += [f"    Node {event.node} applies entry {event.entry}:", *calls.describe(event.ran, HANDLER_LINES)]
     return lines

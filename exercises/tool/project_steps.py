@@ -57,6 +57,10 @@ def tests_of(step: Step, stage_tests: list[str]) -> list[str]:
     return [test for test in stage_tests if test in step.tests or step == steps[-1] and test not in named]
 
 
+def step_of_test(stage: int, test: str) -> Step:
+    return next(step for step in steps_of(stage) if tests_of(step, [test]))
+
+
 def steps_done(stage: int, verdicts: Verdicts) -> list[int]:
     """A checkpoint counts as done once a later step has passed."""
     steps = steps_of(stage)
@@ -105,7 +109,7 @@ def describe_repair(stage: int, test: str, at_fault: tuple[int, int] | None, ver
         step = steps_of(at_fault[0])[at_fault[1] - 1]
         return f"Next: {step.name}: {step.title}" + describe_pages(step)
     steps = steps_of(stage)
-    first = next(step.number for step in steps if test in tests_of(step, list(verdicts)))
+    first = step_of_test(stage, test).number
     if not any(verdicts[name] for step in steps[first - 1:] for name in tests_of(step, list(verdicts))):
         return None
     return f"Next: make `{test}` pass. It belongs to step {stage}.{first}, but the mistake may be in any step so far."

@@ -8,8 +8,9 @@ from pathlib import Path
 
 from chapter import LEARNERS, Trouble
 from project_build import build_program, build_support, page_of, walkthrough_pages
+from project_explain import Case
 from project_grade import Failure, list_scenarios, run_scenario
-from project_replay import add_replay
+from project_report import add_replay
 
 PAGE, GIVEN = Path("exercises/warmup/README.md"), Path("exercises/warmup/given")
 SOURCES = Path(LEARNERS, "warmup/src")
@@ -40,7 +41,7 @@ def run_test(program: Path, name: str) -> Failure | None:
     failure = run_scenario(program, scenario, SEEDS)
     print(f"{'FAIL' if failure else 'ok  '} {name}: {scenario.requirement}")
     if failure:
-        add_replay(program, scenario, failure, "")
+        add_replay(Case(program, scenario, failure), "")
         message = [textwrap.fill(line, 75) for line in failure.message.splitlines()]
         lines = ["", *failure.history, "", *message, "", f"film: {failure.film} (open it in a browser)", ""]
         print(textwrap.indent("\n".join(lines), "     "))

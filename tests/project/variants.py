@@ -3,6 +3,9 @@
 The wrong solutions are in exercises/project/mistakes/.
 An edit is (file, old text, new text). The old text must occur once; white space does not count.
 """
+import re
+
+from project_mistakes import symptom_of
 PLACEMENT = "checksum64(slice_of_string(key), 0) % router_shard_count(router)"
 
 ASYNC_SYNC = (
@@ -98,3 +101,9 @@ enum status transport_start("""),
      """buf_append_slice(&transport->queues[to], buf_slice(message));
         if (!env_timer_started(&transport->timer))
             env_timer_start(node->env, &transport->timer, env_deadline_ns(node->env, NS_PER_MS));"""))
+
+
+def shape_of(message: str) -> str:
+    """The symptom without what differs between runs: numbers, keys, and all of a quotation but its first word."""
+    symptom = re.sub(r'"(?:ONCE \S+ \d+ )?([A-Z]*)[^"]*"', r'"\1"', symptom_of(message))
+    return re.sub(r"[\w-]*\d[\w-]*", "N", symptom)

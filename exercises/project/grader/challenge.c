@@ -36,7 +36,7 @@ void challenge_require_prompt(struct client *client, void (*request)(struct clie
         slow += cluster_now_ms() - began_ms > limit_ms;
     }
     if (slow > REQUESTS / 2)
-        grader_fail(client->topic,
+        grader_fail(FAILURE_TOO_SLOW, client->topic,
                     "A client waits too long while a node is down. Of its %d transactions, %u took "
                     "more than %u ms.",
                     REQUESTS, slow, limit_ms);

@@ -75,8 +75,8 @@ static void check_values(const struct client *client, const struct batch *batch,
         if (strcmp(values[i], values[0]) != 0) error = "saw only a part of a transaction";
     }
     if (error)
-        grader_fail(batch->keys[0], "Client %u %s. It read%s in one transaction.", client->id,
-                    error, seen);
+        grader_fail_on_key(FAILURE_BAD_HISTORY, batch->keys[0],
+                           "Client %u %s. It read%s in one transaction.", client->id, error, seen);
 }
 
 static void read_batch(struct client *client, const struct batch *batch) {
@@ -93,7 +93,7 @@ static unsigned other_node(unsigned node) {
 
 static void require_prompt(const struct client *client, uint64_t began_ns, const char *goal) {
     if (cluster_now_ns() - began_ns > ANSWER_MAX_MS * NS_PER_MS)
-        grader_fail(client->topic,
+        grader_fail(FAILURE_TOO_SLOW, client->topic,
                     "Client %u needed more than %d ms to %s. There were no faults, and no other "
                     "transaction was using the keys.",
                     client->id, ANSWER_MAX_MS, goal);
@@ -133,7 +133,7 @@ static void commit_latency(void) {
     workers_stop();
     struct cost cost = meter_stop();
     if (reading_ms > cost.requests * READ_MEAN_MAX_MS)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_SLOW, TOPIC_NONE,
                     "Readers wait much longer than with the plain reference. Reading back took "
                     "%" PRIu64 " ms on average, and the limit is %d ms.",
                     reading_ms / cost.requests, READ_MEAN_MAX_MS);
@@ -289,8 +289,8 @@ static void commit_order(void) {
         }
         const char *value = transaction_get(reader, keys[1]);
         if (value && *value)
-            grader_fail(
-                keys[0],
+            grader_fail_on_key(
+                FAILURE_BAD_HISTORY, keys[0],
                 "Client %u saw two transactions in the wrong order. It missed the write of "
                 "key %s, yet saw that of key %s, which began after the first had committed.",
                 reader->id, keys[0], keys[1]);
@@ -342,8 +342,8 @@ static void queue_commits(const char *key, unsigned group) {
     transaction_read(reader, &key, 1, &value);
     const char *newest = client_retry(reader, mem_printf("GET %s", key));
     if (is_known && !reply_matches(newest, mem_printf("VALUE %s", value)))
-        grader_fail(
-            key,
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, key,
             "Client %u missed a transaction that had been acknowledged before its BEGIN. It "
             "read %s=%s, but a plain GET then got %s, and nobody wrote in between.",
             reader->id, key, value, grader_quote(newest));
@@ -379,10 +379,11 @@ static void crossing_commits(void) {
     workers_stop();
     read_batch(client, batch);
     if (commits < COMMITS_MIN)
-        grader_fail(batch->keys[0],
-                    "Clients that write the same keys hold each other up. %d of them committed %u "
-                    "transactions in %d s; at least %d are required. Look for a deadlock.",
-                    WRITERS, commits, SECONDS, COMMITS_MIN);
+        grader_fail_on_key(
+            FAILURE_TOO_SLOW, batch->keys[0],
+            "Clients that write the same keys hold each other up. %d of them committed %u "
+            "transactions in %d s; at least %d are required. Look for a deadlock.",
+            WRITERS, commits, SECONDS, COMMITS_MIN);
 }
 
 static void blind_swarm(void) {

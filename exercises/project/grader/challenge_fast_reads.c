@@ -121,7 +121,8 @@ static void await_new_write(void) {
     play.writes = true;
     for (unsigned before = play.written; play.written == before; client_sleep(1))
         if (cluster_now_ms() > cluster_changed_ms() + PROGRESS_TIMEOUT_MS)
-            grader_fail("", "Two nodes that can reach each other served no write for 30 s.");
+            grader_fail(FAILURE_NO_PROGRESS, "",
+                        "Two nodes that can reach each other served no write for 30 s.");
 }
 
 static void depose(void) {

@@ -28,7 +28,7 @@ static void run_transaction(struct client *client, struct writer *writer) {
     for (size_t i = 0; i < count;) {
         i = transaction_expect(client, requests[i], "OK") ? i + 1 : 0;
         if (cluster_now_ms() > writer->due_ms + LATE_MAX_MS)
-            grader_fail(client->topic,
+            grader_fail(FAILURE_TOO_SLOW, client->topic,
                         "Client %u could not commit a transaction within %d s of when it was due. "
                         "There were no faults, and no other client writes its keys.",
                         client->id, LATE_MAX_MS / 1000);
@@ -58,7 +58,7 @@ static void read_document(struct client *client, const struct writer *writer, un
                           struct bounds *bounds) {
     const char *value = transaction_get(client, writer->documents[document]);
     if (!value)
-        grader_fail(client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, client->topic,
                     "Client %u lost a read-only transaction that was less than %d s old. There "
                     "were no faults, so its snapshot must be kept.",
                     client->id, READER_MS / 1000);
@@ -68,7 +68,7 @@ static void read_document(struct client *client, const struct writer *writer, un
         if (bounds->high > r + DOCUMENTS) bounds->high = r + DOCUMENTS;
         if (bounds->low <= bounds->high) return;
     }
-    grader_fail(client->topic,
+    grader_fail(FAILURE_BAD_HISTORY, client->topic,
                 "Client %u read a value that is not in its snapshot. Key %s gave %s, which does "
                 "not fit what was committed before its BEGIN and what it has read since.",
                 client->id, writer->documents[document], grader_quote(*value ? value : "NONE"));
@@ -123,12 +123,12 @@ static void abandon_snapshot(struct client *client) {
 static uint64_t end_phase(void) {
     struct cost cost = meter_stop();
     if (cost.latency_mean_ns > MEAN_MAX_MS * NS_PER_MS)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_SLOW, TOPIC_NONE,
                     "Transactions take much longer than with the plain reference. The mean was "
                     "%.0f ms, and the limit is %d ms.",
                     (double)cost.latency_mean_ns / NS_PER_MS, MEAN_MAX_MS);
     if (cost.written_bytes > cost.requests * WRITTEN_MAX_KB * 1000)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_LARGE, TOPIC_NONE,
                     "The nodes rewrite their files too often. They wrote %" PRIu64 " kB in %" PRIu64
                     " transactions, and the limit is %d kB for each.",
                     cost.written_bytes / 1000, cost.requests, WRITTEN_MAX_KB);
@@ -193,7 +193,7 @@ static void require_collection(struct client *client) {
         client_sleep(1000);
     }
     if (running_disk_bytes() > before + BYTES * 7 / 4)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_LARGE, TOPIC_NONE,
                     "Old versions are not collected while a node is down. Overwriting %d kB of "
                     "values for %d s made the files grow by %" PRIu64 " kB.",
                     KEYS * DOCUMENT_BYTES / 1000, SECONDS, (running_disk_bytes() - before) / 1000);

@@ -53,15 +53,16 @@ static void write_at_once(struct client **clients, const char **values, unsigned
     for (unsigned i = 0; i < count; i++) {
         clients[i]->topic = mem_printf("burst%u", i);
         requests[i] = mem_printf("PUT burst%u %s", i, values[i]);
-        client_send(clients[i], mem_printf("%s\n", requests[i]));
+        client_send_request(clients[i], requests[i]);
     }
     for (unsigned i = 0; i < count; i++) {
         const char *reply = client_receive(clients[i], requests[i]);
         if (reply_is_unknown(reply))
-            grader_fail(clients[i]->topic,
-                        "A write in a burst was not served, although nothing had failed. %u "
-                        "clients wrote at once. Client %u sent %s and got %s.",
-                        count, clients[i]->id, grader_quote(requests[i]), grader_quote(reply));
+            grader_fail_on_key(FAILURE_NO_PROGRESS, clients[i]->topic,
+                               "A write in a burst was not served, although nothing had failed. %u "
+                               "clients wrote at once. Client %u sent %s and got %s.",
+                               count, clients[i]->id, grader_quote(requests[i]),
+                               grader_quote(reply));
         client_check(clients[i], requests[i], reply, "OK");
     }
 }
@@ -101,7 +102,7 @@ static void steady_stream(void) {
     }
     write_at_once(clients, values, WRITERS);
     for (unsigned i = 0; i < BURST_CLIENTS; i++) {
-        client_send(clients[i], mem_printf("PUT burst%u 2\n", i));
+        client_send_request(clients[i], mem_printf("PUT burst%u 2", i));
         cluster_run_until(NULL, NULL, GAP_US * NS_PER_US);
     }
     uint64_t end_ns = cluster_now_ns();
@@ -109,10 +110,11 @@ static void steady_stream(void) {
         const char *request = mem_printf("PUT burst%u 2", i);
         client_check(clients[i], request, client_receive(clients[i], request), "OK");
         if (cluster_now_ns() > end_ns)
-            grader_fail(clients[i]->topic,
-                        "A write waited for as long as other writes kept arriving. Client %u had "
-                        "no reply after %u ms, in which a new write arrived every %g ms.",
-                        clients[i]->id, (BURST_CLIENTS - i) * GAP_US / 1000, GAP_US / 1000.0);
+            grader_fail_on_key(
+                FAILURE_NO_PROGRESS, clients[i]->topic,
+                "A write waited for as long as other writes kept arriving. Client %u had "
+                "no reply after %u ms, in which a new write arrived every %g ms.",
+                clients[i]->id, (BURST_CLIENTS - i) * GAP_US / 1000, GAP_US / 1000.0);
     }
 }
 

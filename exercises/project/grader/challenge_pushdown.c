@@ -141,7 +141,8 @@ static void run_statement(struct client *client, struct statement statement) {
 
 static void require_prompt(const struct client *client, const char *statement, uint64_t began_ns) {
     if (cluster_now_ns() - began_ns > ANSWER_MAX_MS * NS_PER_MS)
-        grader_fail("", "Client %u waited more than %d ms for a statement. It was %s.", client->id,
+        grader_fail(FAILURE_TOO_SLOW, "",
+                    "Client %u waited more than %d ms for a statement. It was %s.", client->id,
                     ANSWER_MAX_MS, grader_quote(statement));
 }
 
@@ -158,7 +159,7 @@ static struct cost run_phase(struct client *client, const char *label,
     struct cost cost = meter_stop();
     if (cost.latency_mean_ns > MEAN_MAX_MS * NS_PER_MS)
         grader_fail(
-            TOPIC_NONE,
+            FAILURE_TOO_SLOW, TOPIC_NONE,
             "Statements take much longer than with the plain reference. The mean for %s was "
             "%.0f ms, and the limit is %d ms.",
             label, (double)cost.latency_mean_ns / NS_PER_MS, MEAN_MAX_MS);
@@ -196,7 +197,7 @@ static void no_copies(void) {
     for (unsigned node = 1; node <= cluster_size(); node++)
         if (cost.received_bytes[node] < least) least = cost.received_bytes[node];
     if (least > table_bytes / 10 * 9)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_LARGE, TOPIC_NONE,
                     "Every node has received a copy of the table. The orders have %" PRIu64
                     " kB, and no node got less than %" PRIu64 " kB from the others while they were "
                     "inserted and queried. Send the query to the data, not the data to every node.",
@@ -261,7 +262,7 @@ static void check_large_join(struct client *client, unsigned customer_limit, uns
     for (const char *at = reply; *at; at++)
         got += *at == '(';
     if (strncmp(reply, "ROWS", 4) == 0 && got != expected)
-        grader_fail(client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, client->topic,
                     "A join whose filter matches many rows returned too %s. Client %u sent %s, and "
                     "got %u rows instead of %u.",
                     got < expected ? "few" : "many", client->id, grader_quote(query), got,
@@ -314,7 +315,7 @@ static void find_token_step(struct client *client, void *arg) {
     client_sleep(cluster_random(1, 50));
     const char *reply = transaction_ask(client, query);
     if (reply && !reply_matches(reply, "ROWS (0)"))
-        grader_fail(client->topic,
+        grader_fail(FAILURE_BAD_HISTORY, client->topic,
                     "Client %u saw rows that belong to no single snapshot. Exactly one order has "
                     "the amount 0 at any time, but %s got %s.",
                     client->id, grader_quote(query), grader_quote(reply));
@@ -419,7 +420,7 @@ static void rejected_rows(void) {
         }
         workers_stop();
         if (racers[0].has_committed && racers[1].has_committed)
-            grader_fail(racers[0].query,
+            grader_fail(FAILURE_BAD_HISTORY, racers[0].query,
                         "Clients committed two transactions that exclude each other. Both had "
                         "the same result for %s. One then ran %s and the other %s.",
                         grader_quote(racers[0].query), grader_quote(racers[0].write),

@@ -84,7 +84,8 @@ static void disturbances(void) {
         /* A gap counts in full, however long it lasts. */
         for (uint64_t end_ns = cluster_now_ns(); writes.last_ns < end_ns; client_sleep(10))
             if (cluster_now_ms() > cluster_changed_ms() + PROGRESS_TIMEOUT_MS)
-                grader_fail("", "No write was acknowledged within 30 s of the repair.");
+                grader_fail(FAILURE_NO_PROGRESS, "",
+                            "No write was acknowledged within 30 s of the repair.");
         meter_request(cluster_now_ns() - writes.lost_ns);
         meter_stop();
         lost_ns += writes.lost_ns;
@@ -97,7 +98,8 @@ static void await_write(unsigned limit_ms, const char *complaint) {
     client_sleep(10); /* for replies that were on their way */
     for (uint64_t since_ns = cluster_now_ns(); writes.last_ns < since_ns; client_sleep(10))
         if (cluster_now_ms() - began_ms > limit_ms)
-            grader_fail("", "%s No write was acknowledged for %u ms.", complaint, limit_ms);
+            grader_fail(FAILURE_NO_PROGRESS, "", "%s No write was acknowledged for %u ms.",
+                        complaint, limit_ms);
 }
 
 static void quick_failover(void) {
@@ -130,12 +132,12 @@ static void false_alarms(void) {
     struct cost cost = meter_stop();
     uint64_t rate = cost.messages * NS_PER_S / cost.elapsed_ns;
     if (cost.syncs > 0)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_BROKEN_RULE, TOPIC_NONE,
                     "An idle group synced, so a pause of %d ms has probably caused an election. "
                     "There were %" PRIu64 " syncs.",
                     HICCUP_MS, cost.syncs);
     if (rate > IDLE_MESSAGES_PER_S)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_LARGE, TOPIC_NONE,
                     "An idle group sends too many messages. It sent %" PRIu64
                     " a second, and the limit is %d.",
                     rate, IDLE_MESSAGES_PER_S);
@@ -156,7 +158,7 @@ static void busy_pauses(void) {
         meter_start("a busy leader pauses");
         client_sleep(HICCUP_MS - 5);
         if (meter_stop().syncs >= 2 && load_fastest_node() != writes.leader)
-            grader_fail(TOPIC_NONE,
+            grader_fail(FAILURE_BROKEN_RULE, TOPIC_NONE,
                         "A pause of %d ms has deposed a leader that was busy. The other nodes "
                         "synced meanwhile, and node %u no longer answers soonest.",
                         HICCUP_MS, writes.leader);
@@ -173,7 +175,7 @@ static void idle_faults(void) {
         meter_start("idle, with a follower cut off");
         disturb(&faults[round % 2]);
         if (meter_stop().syncs > 0)
-            grader_fail(TOPIC_NONE,
+            grader_fail(FAILURE_BROKEN_RULE, TOPIC_NONE,
                         "An idle group synced when %s, which has probably caused an election. The "
                         "leader could reach a majority all the time.",
                         round % 2 ? "one link failed" : "a follower left and returned");

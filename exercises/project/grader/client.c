@@ -1,4 +1,6 @@
 /* client.c - blocking clients of the text protocol, and workers that run them concurrently. */
+#include <stdio.h>
+
 #include "co.h"
 #include "grader.h"
 #include "recorder.h"
@@ -26,12 +28,14 @@ static void on_input(void *arg, struct stream *stream) {
     struct client *client = arg;
     struct slice input = stream_input(stream);
     if (!client->is_binary && input.len > 0 && memchr(input.data, 0, input.len))
-        grader_fail(client->topic, "Client %u got a reply with a NUL byte from node %u.",
-                    client->id, client->node);
+        grader_fail(FAILURE_WRONG_REPLY, client->topic,
+                    "Client %u got a reply with a NUL byte from node %u.", client->id,
+                    client->node);
     buf_append_slice(&client->input, input);
     stream_consume(stream, input.len);
     if (client->input.len > REPLY_BYTES_MAX)
-        grader_fail(client->topic, "Client %u got a reply of more than 1 MiB.", client->id);
+        grader_fail(FAILURE_WRONG_REPLY, client->topic, "Client %u got a reply of more than 1 MiB.",
+                    client->id);
     wake(client);
 }
 
@@ -116,7 +120,11 @@ const char *client_receive(struct client *client, const char *request) {
         if (client->input.len > 0) outcome = "a reply without a newline";
         client_reconnect(client, client->node);
     }
+    if (!reply_is_unknown(reply)) storm_note_progress();
     const char *kind = reply_is_unknown(reply) ? "unknown" : "reply";
+    trace_field("client", "%u", client->id);
+    trace_field(reply ? "reply" : "failure", "%s", outcome);
+    if (strncmp(request, "GET ", 4) == 0) trace_field("reads", "yes");
     trace_event(client->quiet ? "detail" : kind, client->node, client->topic,
                 mem_printf("client %u, node %u: %s -> %s after %" PRIu64 " ms", client->id,
                            client->node, grader_quote(request), outcome,
@@ -124,12 +132,31 @@ const char *client_receive(struct client *client, const char *request) {
     return reply;
 }
 
-const char *client_ask(struct client *client, const char *request) {
+/* The key of a request of the text protocol; "" if it has none. */
+static const char *key_of(const char *request) {
+    char verb[8], key[64];
+    if (sscanf(request, "ONCE %*s %*s %7s %63[!-~]", verb, key) != 2 &&
+        sscanf(request, "%7s %63[!-~]", verb, key) != 2)
+        return "";
+    return strlen(verb) == 3 && strstr("GET PUT DEL ADD", verb) ? mem_strdup(key) : "";
+}
+
+void client_trace_request(const struct client *client, const char *request) {
+    const char *quoted = grader_quote(request);
+    trace_field("client", "%u", client->id);
+    trace_field("request", "%s", quoted);
     trace_event("send", client->node, client->topic,
-                mem_printf("client %u sends %s to node %u", client->id, grader_quote(request),
-                           client->node));
+                mem_printf("client %u sends %s to node %u", client->id, quoted, client->node));
+}
+
+void client_send_request(struct client *client, const char *request) {
+    client_trace_request(client, request);
     client_send(client, request);
     client_send(client, "\n");
+}
+
+const char *client_ask(struct client *client, const char *request) {
+    client_send_request(client, request);
     return client_receive(client, request);
 }
 
@@ -140,13 +167,14 @@ const char *client_retry(struct client *client, const char *request) {
         if (!reply_is_unknown(reply)) return reply;
         if (since_ms < cluster_changed_ms()) since_ms = cluster_changed_ms();
         bool is_overdue = cluster_now_ms() - since_ms > PROGRESS_TIMEOUT_MS;
+        if (is_overdue) grader_blame("keys", "%s", key_of(request));
         if (is_overdue && !reply && client->was_refused && cluster_size() == 1)
-            grader_fail(client->topic,
+            grader_fail(FAILURE_NO_PROGRESS, client->topic,
                         "Client %u tried for %d s, and the node refused or closed its connections.",
                         client->id, PROGRESS_TIMEOUT_MS / 1000);
         if (is_overdue)
             grader_fail(
-                client->topic,
+                FAILURE_NO_PROGRESS, client->topic,
                 "Client %u retried %s for %d s, and no node served it. The last attempt got %s.",
                 client->id, grader_quote(request), PROGRESS_TIMEOUT_MS / 1000, grader_quote(reply));
         client_reconnect(client, client->node % cluster_size() + 1);
@@ -180,7 +208,9 @@ bool reply_is_unknown(const char *reply) { return !reply || reply_matches(reply,
 void client_check(struct client *client, const char *request, const char *reply,
                   const char *expected) {
     if (reply_matches(reply, expected)) return;
-    grader_fail(client->topic, "Client %u sent %s to node %u and got %s; expected %s.", client->id,
+    grader_blame("keys", "%s", key_of(request));
+    grader_fail(reply_is_unknown(reply) ? FAILURE_NO_PROGRESS : FAILURE_WRONG_REPLY, client->topic,
+                "Client %u sent %s to node %u and got %s; expected %s.", client->id,
                 grader_quote(request), client->node, grader_quote(reply), grader_quote(expected));
 }
 

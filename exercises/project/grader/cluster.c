@@ -1,5 +1,6 @@
 /* cluster.c - the learner's nodes on simulated machines, and the faults that strike them. */
 #include "challenge.h"
+#include "env_sim_impl.h"
 #include "invariants.h"
 #include "recorder.h"
 
@@ -19,7 +20,8 @@ static struct {
     char *last_error;                                          /* logged by any node */
     bool is_cut[PROJECT_NODES_MAX + 1][PROJECT_NODES_MAX + 1]; /* by sender and receiver */
     const char *selected_rounds;
-    unsigned round;
+    unsigned round, starts;
+    unsigned starting_node; /* 0 outside cluster_start */
 } cluster;
 
 struct sim *cluster_sim(void) {
@@ -28,6 +30,7 @@ struct sim *cluster_sim(void) {
 unsigned cluster_size(void) { return cluster.size; }
 uint64_t cluster_seed(void) { return cluster.seed; }
 uint64_t cluster_now_ns(void) { return sim_now_ns(cluster.sim); }
+uint64_t cluster_now_us(void) { return cluster_now_ns() / NS_PER_US; }
 uint64_t cluster_now_ms(void) { return cluster_now_ns() / NS_PER_MS; }
 const char *cluster_time(void) { return mem_printf("%.3f s", (double)cluster_now_ms() / 1000); }
 unsigned cluster_node_of(struct env *env) { return (unsigned)env_log(env)->node_id; }
@@ -55,8 +58,18 @@ bool cluster_round(void) {
 
 void cluster_note_fault(const char *kind, unsigned node, const char *text) {
     invariants_trace_states();
+    storm_note_progress();
     cluster.changed_ms = cluster_now_ms();
+    trace_field("us", "%" PRIu64, cluster_now_us());
     trace_event(kind, node, "", text);
+}
+
+void cluster_trace_active_node(void) {
+    unsigned active = cluster.starting_node;
+    if (active) trace_field("start", "%u", cluster.starts);
+    for (unsigned node = 1; node <= cluster.size && !active; node++)
+        if (cluster.sim->machines[node]->in_turn) active = node;
+    if (active) trace_field("node", "%u", active);
 }
 
 static void on_log(void *arg, struct slice line) {
@@ -64,9 +77,11 @@ static void on_log(void *arg, struct slice line) {
     char *text = mem_printf("%.*s", (int)line.len - 1, (const char *)line.data);
     const char *message = text + strcspn(text, " ") + 1; /* after the timestamp */
     if (strncmp(message, "error", 5) == 0) cluster.last_error = mem_strdup(message);
-    if (strstr(message, "env: fatal: ") && strstr(message, "the machine has crashed"))
+    if (strstr(message, "env: fatal: ") && strstr(message, "the machine has crashed")) {
+        trace_field("author", "grader");
         message = "info grader: a simulated power cut interrupts a disk operation; the node stops, "
                   "as it should";
+    }
     trace_event("log", machine ? machine->config.id : 0, "", message);
     mem_free(text);
 }
@@ -101,7 +116,9 @@ static void *on_start(struct env *env, const void *options, struct error *error)
         env_fault_arm(env, FAULT_CRASH, machine->cut_at);
     else
         machine->power = POWER_ON;
+    recovery_bisect(++cluster.starts, env, config);
     recorder_boot(config->id);
+    cluster.starting_node = config->id;
     if (status == STATUS_OK) status = node_start(env, config, error);
     if (status != STATUS_OK)
         env_fatal(env, "node_start returned %s: %s", status_name(status), error->message);
@@ -118,11 +135,14 @@ static void on_exit_or_crash(void *arg) {
         recorder_check_writes(node);
         return;
     }
-    if (!cut_has_struck(node))
+    if (!cut_has_struck(node)) {
+        grader_blame("node", "%u", node);
+        if (cluster.starting_node) grader_blame("start", "%u", cluster.starts);
         grader_fail(
-            "",
+            FAILURE_CRASH, "",
             "Clients lost node %u, which stopped although its disk was working. Last logged: %s",
             node, cluster.last_error ? cluster.last_error : "no error");
+    }
     env_fault_power_loss(sim_env(cluster.sim, node), LOSE_SOME);
     machine->power = POWER_OFF;
     cluster_note_fault("crash", node,
@@ -158,6 +178,7 @@ void cluster_start(unsigned node) {
     while (!cluster_is_up(node)) {
         cluster_note_fault("start", node, mem_printf("node %u starts", node));
         if (sim_start(cluster.sim, node, &error) == STATUS_OK) sim_retransmit_to(cluster.sim, node);
+        cluster.starting_node = 0;
     }
 }
 
@@ -213,6 +234,7 @@ struct condition {
 static bool after_event(void *arg) {
     const struct condition *condition = arg;
     costs_after_event();
+    applied_check_agreement();
     for (unsigned node = 1; node <= cluster.size; node++)
         if (cut_has_struck(node)) cluster_crash(node);
     return condition->done && condition->done(condition->arg);
@@ -323,7 +345,8 @@ static void add_entry_size(void *arg, const char *name) {
     } else {
         status = env_dir_list(entry.env, path, add_entry_size, &entry, &error);
     }
-    if (status != STATUS_OK) grader_fail("", "Cannot measure %s: %s", path, error.message);
+    if (status != STATUS_OK)
+        grader_fail(FAILURE_CRASH, "", "Cannot measure %s: %s", path, error.message);
     parent->bytes += entry.bytes;
 }
 

@@ -32,6 +32,7 @@ static struct env_ops inner;
 static void on_flush(struct stream *stream) {
     struct end *end = (struct end *)stream->ops;
     end->has_written = true;
+    if (end->peer) storm_note_send();
     moments_note_send(end->env, end->peer);
     end->inner->flush(stream);
 }

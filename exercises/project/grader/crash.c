@@ -13,6 +13,7 @@ static _Unwind_Reason_Code trace_frame(struct _Unwind_Context *context, void *ar
     unsigned *count = arg;
     int is_exact = 0;
     uintptr_t address = _Unwind_GetIPInfo(context, &is_exact);
+    cluster_trace_active_node();
     trace_format("frame", 0, "%" PRIdPTR, (intptr_t)(address - !is_exact - (uintptr_t)node_start));
     fflush(NULL);
     return ++*count < FRAMES_MAX ? _URC_NO_REASON : _URC_END_OF_STACK;

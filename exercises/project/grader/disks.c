@@ -14,6 +14,7 @@ struct watched_file {
 /* A change to a directory, or a run of changes to one file. */
 struct unsynced {
     const char *path, *text;
+    const char *operation; /* as for recorder_disk */
     bool is_name;
     unsigned writes;
     uint64_t since_ms;
@@ -31,10 +32,12 @@ static struct env_ops inner;
 bool disks_syncs_in_background(unsigned node) { return disks[node].syncs_in_background; }
 bool disks_has_unsynced(unsigned node) { return disks[node].count > 0; }
 
-static struct unsynced *remember(unsigned node, const char *path, const char *text) {
+static struct unsynced *remember(unsigned node, const char *operation, const char *path,
+                                 const char *text) {
     struct disk *disk = &disks[node];
     MEM_GROW(disk->unsynced, disk->count, disk->capacity);
-    disk->unsynced[disk->count] = (struct unsynced){path, text, text != NULL, 0, cluster_now_ms()};
+    disk->unsynced[disk->count] =
+        (struct unsynced){path, text, operation, text != NULL, 0, cluster_now_ms()};
     return &disk->unsynced[disk->count++];
 }
 
@@ -64,7 +67,7 @@ static enum status note_write(const struct watched_file *file, enum status statu
     for (size_t i = 0; i < disk->count; i++)
         if (!disk->unsynced[i].is_name && strcmp(disk->unsynced[i].path, file->path) == 0)
             run = &disk->unsynced[i];
-    if (!run) run = remember(file->node, file->path, NULL);
+    if (!run) run = remember(file->node, "write", file->path, NULL);
     run->writes++;
     return STATUS_OK;
 }
@@ -77,19 +80,21 @@ static enum status on_write(struct file *file, uint64_t offset, struct slice dat
                             struct error *error) {
     enum status status = watched(file)->inner->write_at(file, offset, data, error);
     recorder_write(watched(file)->node, &watched(file)->path, offset, data, status);
+    if (status == STATUS_OK) recovery_note_write(watched(file)->node, &watched(file)->path, offset);
     return note_write(watched(file), status);
 }
 
 static enum status on_truncate(struct file *file, uint64_t size, struct error *error) {
     enum status status = watched(file)->inner->truncate(file, size, error);
-    recorder_disk(watched(file)->node, status, "truncate %s to %" PRIu64 " B", watched(file)->path,
-                  size);
+    recorder_disk(watched(file)->node, status, "truncate", watched(file)->path,
+                  "truncate %s to %" PRIu64 " B", watched(file)->path, size);
     return note_write(watched(file), status);
 }
 
 static enum status on_sync(struct file *file, struct error *error) {
     enum status status = watched(file)->inner->sync(file, error);
-    TRY(recorder_disk(watched(file)->node, status, "sync %s", watched(file)->path));
+    TRY(recorder_disk(watched(file)->node, status, "sync", watched(file)->path, "sync %s",
+                      watched(file)->path));
     forget(watched(file)->node, watched(file)->path, false);
     moment_happens(MOMENT_SYNCS, watched(file)->node, 0);
     return STATUS_OK;
@@ -107,7 +112,8 @@ static void on_sync_done(void *arg, enum status status, const struct error *erro
     sync.theirs->error = *error;
     mem_free(arg);
     if (status == STATUS_OK) forget(sync.file->node, sync.file->path, false);
-    recorder_disk(sync.file->node, status, "end of the sync of %s", sync.file->path);
+    recorder_disk(sync.file->node, status, "sync-end", sync.file->path, "end of the sync of %s",
+                  sync.file->path);
     sync.theirs->done(sync.theirs->arg, status, &sync.theirs->error);
 }
 
@@ -115,7 +121,8 @@ static void on_sync_start(struct file *file, struct file_sync_op *op) {
     struct background_sync *sync = MEM_NEW(struct background_sync);
     *sync = (struct background_sync){{.done = on_sync_done, .arg = sync}, op, watched(file)};
     disks[sync->file->node].syncs_in_background = true;
-    recorder_disk(sync->file->node, STATUS_OK, "start a sync of %s", sync->file->path);
+    recorder_disk(sync->file->node, STATUS_OK, "sync-start", sync->file->path, "start a sync of %s",
+                  sync->file->path);
     sync->file->inner->sync_start(file, &sync->op);
     moment_happens(MOMENT_SYNCS, sync->file->node, 0);
 }
@@ -136,8 +143,8 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
     file->ops.sync_start = on_sync_start;
     (*out)->ops = &file->ops;
     if (!creates) return STATUS_OK;
-    recorder_disk(node, STATUS_OK, "create %s", path);
-    remember(node, file->path, mem_printf("the creation of %s", path));
+    recorder_disk(node, STATUS_OK, "create", path, "create %s", path);
+    remember(node, "create", file->path, mem_printf("the creation of %s", path));
     moment_happens(MOMENT_CREATES, node, 0);
     return STATUS_OK;
 }
@@ -145,7 +152,8 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
 static enum status on_rename(struct env *env, const char *from, const char *to,
                              struct error *error) {
     unsigned node = cluster_node_of(env);
-    TRY(recorder_disk(node, inner.file_rename(env, from, to, error), "rename %s to %s", from, to));
+    TRY(recorder_disk(node, inner.file_rename(env, from, to, error), "rename", to,
+                      "rename %s to %s", from, to));
     struct disk *disk = &disks[node];
     const char *path = mem_strdup(to);
     forget(node, to, false);
@@ -153,22 +161,23 @@ static enum status on_rename(struct env *env, const char *from, const char *to,
         if (strcmp(file->path, from) == 0) file->path = path;
     for (size_t i = 0; i < disk->count; i++)
         if (strcmp(disk->unsynced[i].path, from) == 0) disk->unsynced[i].path = path;
-    remember(node, path, mem_printf("the rename of %s to %s", from, to));
+    remember(node, "rename", path, mem_printf("the rename of %s to %s", from, to));
     moment_happens(MOMENT_RENAMES, node, 0);
     return STATUS_OK;
 }
 
 static enum status on_remove(struct env *env, const char *path, struct error *error) {
-    TRY(recorder_disk(cluster_node_of(env), inner.file_remove(env, path, error), "remove %s",
-                      path));
+    TRY(recorder_disk(cluster_node_of(env), inner.file_remove(env, path, error), "remove", path,
+                      "remove %s", path));
     forget(cluster_node_of(env), path, false);
-    remember(cluster_node_of(env), mem_strdup(path), mem_printf("the removal of %s", path));
+    remember(cluster_node_of(env), "remove", mem_strdup(path),
+             mem_printf("the removal of %s", path));
     return STATUS_OK;
 }
 
 static enum status on_dir_sync(struct env *env, const char *path, struct error *error) {
-    TRY(recorder_disk(cluster_node_of(env), inner.dir_sync(env, path, error), "sync directory %s",
-                      path));
+    TRY(recorder_disk(cluster_node_of(env), inner.dir_sync(env, path, error), "sync", path,
+                      "sync directory %s", path));
     forget(cluster_node_of(env), path, true);
     return STATUS_OK;
 }
@@ -193,6 +202,8 @@ void disks_lose_power(unsigned node, enum crash_loss loss) {
         const char *why =
             age_ms ? mem_printf("the %s was not synced for %" PRIu64 " ms", where, age_ms)
                    : mem_printf("it struck before the %s could be synced", where);
+        trace_field("operation", "%s", each->operation);
+        trace_field("unsynced_ms", "%" PRIu64, age_ms);
         trace_format("disk", node, "the power cut %s %s: %s",
                      loss == LOSE_ALL_UNSYNCED ? "undoes"
                      : each->is_name           ? "may undo"

@@ -1,11 +1,13 @@
-/* grader.c - runs one scenario and writes its trace, which exercises/tool/project_grade.py reads.
- * A line of the trace has five fields separated by tabs: kind, milliseconds, node, topic, text. */
+/* grader.c - runs one scenario and writes its trace, which exercises/tool/project_trace.py reads.
+ * A line of the trace has five columns separated by tabs: kind, milliseconds, node, topic, text.
+ * A line of the kind "fields" holds the fields of the next line. */
 #include "grader.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "challenge.h"
+#include "codec.h"
 #include "invariants.h"
 #include "recorder.h"
 
@@ -16,14 +18,53 @@ static const struct scenario *const stages[] = {
     persistence_scenarios, sharding_scenarios, transaction_scenarios,
     sql_scenarios,         moving_scenarios,   postgres_scenarios};
 static FILE *trace;
+static struct buf fields, blamed; /* of the next event, and of the failure */
+static struct {
+    const char *kind;
+    unsigned count;
+} totals[] = {{"send", 0}, {"crash", 0}, {"cut", 0}, {"fault", 0}};
 
-void trace_event(const char *kind, unsigned node, const char *topic, const char *text) {
-    recorder_trace(kind, node);
+static void append_field(struct buf *out, const char *name, const char *format, va_list arguments) {
+    char value[1024];
+    vsnprintf(value, sizeof(value), format, arguments);
+    if (out->len > 0) buf_append_byte(out, '\n');
+    buf_append_string(out, name);
+    buf_append_byte(out, '=');
+    buf_append_string(out, value);
+}
+
+void trace_field(const char *name, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    append_field(&fields, name, format, arguments);
+    va_end(arguments);
+}
+
+void grader_blame(const char *name, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    append_field(&blamed, name, format, arguments);
+    va_end(arguments);
+}
+
+static void write_line(const char *kind, unsigned node, const char *topic, const char *text) {
     fprintf(trace, "%s\t%" PRIu64 "\t%u\t%s\t", kind, cluster_now_ms(), node, topic);
     for (const char *end; (end = strchr(text, '\n')); text = end + 1)
         fprintf(trace, "%.*s\v", (int)(end - text), text);
     fputs(text, trace);
     fputc('\n', trace);
+}
+
+void trace_event(const char *kind, unsigned node, const char *topic, const char *text) {
+    recorder_trace(kind, node);
+    if (fields.len > 0) {
+        buf_append_byte(&fields, 0);
+        write_line("fields", node, "", (const char *)fields.data);
+        buf_clear(&fields);
+    }
+    write_line(kind, node, topic, text);
+    for (size_t i = 0; i < ARRAY_LEN(totals); i++)
+        if (strcmp(totals[i].kind, kind) == 0) totals[i].count++;
 }
 
 void trace_format(const char *kind, unsigned node, const char *format, ...) {
@@ -35,13 +76,24 @@ void trace_format(const char *kind, unsigned node, const char *format, ...) {
     trace_event(kind, node, "", text);
 }
 
-void grader_fail(const char *topic, const char *format, ...) {
+void grader_fail(enum failure_kind kind, const char *topic, const char *format, ...) {
+    static const char *const names[] = {[FAILURE_WRONG_REPLY] = "wrong-reply",
+                                        [FAILURE_NO_PROGRESS] = "no-progress",
+                                        [FAILURE_BAD_HISTORY] = "bad-history",
+                                        [FAILURE_TOO_SLOW] = "too-slow",
+                                        [FAILURE_TOO_LARGE] = "too-large",
+                                        [FAILURE_BROKEN_RULE] = "broken-rule",
+                                        [FAILURE_CRASH] = "crash",
+                                        [FAILURE_STORM] = "storm"};
     char text[4096];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     invariants_trace_states();
+    fields = blamed;
+    trace_field("kind", "%s", names[kind]);
+    trace_field("check", "%" PRIx64, checksum64(slice_of_string(format), 0));
     trace_event("failed", 0, topic, text);
     fflush(NULL);
     _Exit(1);
@@ -87,6 +139,8 @@ static int run(const struct scenario *scenario, const char *seed, const char *tr
     recorder_start();
     cluster_create(scenario->node_count, strtoull(seed, NULL, 10), rounds);
     scenario->run();
+    for (size_t i = 0; i < ARRAY_LEN(totals); i++)
+        trace_field(totals[i].kind, "%u", totals[i].count);
     trace_event("passed", 0, "", scenario->requirement);
     fflush(NULL);
     /* Skips the leak check of a sanitizer: crashed nodes are never freed. */

@@ -44,7 +44,29 @@ extern const struct scenario wal_scenarios[], rpc_scenarios[], raft_scenarios[],
 void trace_event(const char *kind, unsigned node, const char *topic, const char *text);
 /* The same, without a topic. */
 void trace_format(const char *kind, unsigned node, const char *format, ...) PRINTF_LIKE(3, 4);
-_Noreturn void grader_fail(const char *topic, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Adds a field to the next event. Tools decide by fields, and only display an event's text.
+ * exercises/tool/project_trace.py lists them. */
+void trace_field(const char *name, const char *format, ...) PRINTF_LIKE(2, 3);
+
+/* The kind of a failure selects the sections of its report. */
+enum failure_kind {
+    FAILURE_WRONG_REPLY,
+    FAILURE_NO_PROGRESS,
+    FAILURE_BAD_HISTORY, /* replies that contradict each other */
+    FAILURE_TOO_SLOW,
+    FAILURE_TOO_LARGE, /* files or traffic */
+    FAILURE_BROKEN_RULE,
+    FAILURE_STORM,
+    FAILURE_CRASH
+};
+
+/* Adds a field to the failure that follows, such as a key or a transaction that it concerns. */
+void grader_blame(const char *name, const char *format, ...) PRINTF_LIKE(2, 3);
+_Noreturn void grader_fail(enum failure_kind kind, const char *topic, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+/* For a failure whose topic is the key at fault. */
+#define grader_fail_on_key(kind, key, ...)                                                         \
+    (grader_blame("keys", "%s", key), grader_fail(kind, key, __VA_ARGS__))
 /* Quotes a request or reply for a message, shortening long words. NULL is "no reply". */
 const char *grader_quote(const char *text);
 
@@ -52,6 +74,21 @@ const char *grader_quote(const char *text);
 
 /* False if a sanitizer has installed its own. */
 bool crash_handlers_install(void);
+
+/* recovery.c */
+
+/* `path` must stay valid, and follow renames. */
+void recovery_note_write(unsigned node, const char *const *path, uint64_t offset);
+/* Call it before node_start; `start` counts the starts of all nodes. If CAIRN_BISECT_START has that
+ * number, it traces the write on which this start fails, and ends the process. */
+void recovery_bisect(unsigned start, struct env *env, const struct node_config *config);
+
+/* storm.c */
+
+/* A request was served, or a fault began or ended. */
+void storm_note_progress(void);
+/* A node sends to another. Fails if that has gone on for too long without progress. */
+void storm_note_send(void);
 
 /* cluster.c */
 
@@ -61,6 +98,7 @@ struct sim *cluster_sim(void);
 unsigned cluster_size(void);
 uint64_t cluster_seed(void);
 uint64_t cluster_now_ns(void);
+uint64_t cluster_now_us(void);
 uint64_t cluster_now_ms(void);
 /* The time as a report prints it. */
 const char *cluster_time(void);
@@ -71,6 +109,8 @@ unsigned cluster_random(unsigned low, unsigned high);
 bool cluster_is_up(unsigned node);
 /* A random node that is running. */
 unsigned cluster_running_node(void);
+/* Adds fields to the next event that name the node whose code is running, if any. */
+void cluster_trace_active_node(void);
 unsigned cluster_group_of(unsigned node);
 unsigned cluster_node_of(struct env *env);
 struct env *cluster_client_env(void);
@@ -131,6 +171,9 @@ struct client *client_new(unsigned node);
 void client_reconnect(struct client *client, unsigned node);
 void client_send(struct client *client, const char *bytes);
 void client_send_bytes(struct client *client, struct slice bytes);
+/* Traces a request and sends it, without waiting for the reply. */
+void client_send_request(struct client *client, const char *request);
+void client_trace_request(const struct client *client, const char *request);
 /* Waits until a binary client's `input` has so many bytes. False after a timeout or a broken
  * connection. */
 bool client_await_bytes(struct client *client, size_t count);

@@ -36,14 +36,23 @@ static void trace_state(unsigned node) {
     replica->traced_ms = cluster_now_ms();
     trace_format("state", node,
                  "role=%s term=%" PRIu64 " vote=%u snapshot=%" PRIu64 " last=%" PRIu64
-                 " last_term=%" PRIu64 " commit=%" PRIu64 " applied=%" PRIu64,
+                 " last_term=%" PRIu64 " commit=%" PRIu64 " applied=%" PRIu64 " us=%" PRIu64,
                  roles[report->role], report->term, report->voted_for, report->snapshot_index,
-                 ENTRY_OF(last_of(replica)), report->commit_index, applied_index_of(node));
+                 ENTRY_OF(last_of(replica)), report->commit_index, applied_index_of(node),
+                 cluster_now_us());
 }
 
 void invariants_trace_states(void) {
     for (unsigned node = 1; node <= cluster_size(); node++)
         if (replicas[node].is_untraced) trace_state(node);
+}
+
+void invariants_blame_entry(unsigned node, uint64_t index) {
+    const struct group *group = &groups[cluster_group_of(node)];
+    uint64_t stored_us =
+        index < group->slot_count ? group->slots[index].stored_us[node % GROUP_SIZE] : 0;
+    grader_blame("entry", "%" PRIu64, index);
+    if (stored_us > 0) grader_blame("stored_us", "%" PRIu64, stored_us);
 }
 
 void invariants_fail(const char *step, unsigned node, const char *rule, const char *format, ...) {
@@ -53,7 +62,9 @@ void invariants_fail(const char *step, unsigned node, const char *rule, const ch
     vsnprintf(evidence, sizeof(evidence), format, arguments);
     va_end(arguments);
     trace_event("rule", node, step, rule);
-    grader_fail(TOPIC_NONE, "Broken rule: %s. %s", rule, evidence);
+    grader_blame("rule", "%s", rule);
+    if (node) grader_blame("node", "%u", node);
+    grader_fail(FAILURE_BROKEN_RULE, TOPIC_NONE, "Broken rule: %s. %s", rule, evidence);
 }
 
 static void check_recovered_vote(const struct change *change) {
@@ -232,13 +243,14 @@ void invariants_await_followers(void) {
         uint64_t goal = groups[cluster_group_of(node)].committed.index, began_ms = cluster_now_ms();
         while (cluster_is_up(node) && report->commit_index < goal) {
             if (cluster_now_ms() > began_ms + PROGRESS_TIMEOUT_MS)
-                invariants_fail("", node, "every node catches up once all links work",
-                                "After %d s, node %u has committed up to entry %" PRIu64
-                                " of %" PRIu64 ", and its log ends with " ENTRY
-                                ". Does the leader go back after a rejection, and send again what "
-                                "was lost? Does the node learn the commit index?",
-                                PROGRESS_TIMEOUT_MS / 1000, node, report->commit_index, goal,
-                                ENTRY_OF(last_of(&replicas[node])));
+                grader_fail(FAILURE_NO_PROGRESS, TOPIC_NONE,
+                            "A node does not catch up, although all links work. After %d s, node "
+                            "%u has committed up to entry %" PRIu64 " of %" PRIu64
+                            ", and its log ends with " ENTRY
+                            ". Does the leader go back after a rejection, and send again what "
+                            "was lost? Does the node learn the commit index?",
+                            PROGRESS_TIMEOUT_MS / 1000, node, report->commit_index, goal,
+                            ENTRY_OF(last_of(&replicas[node])));
             client_sleep(20);
         }
     }

@@ -16,7 +16,10 @@ uint64_t invariants_term(unsigned group);
 void invariants_await_followers(void);
 /* Traces each node's state, if it has changed since its last line. */
 void invariants_trace_states(void);
-/* Ends the run. `step` is the step of the project that teaches the rule, such as "3.2", or "". */
+/* Adds an entry to the failure that follows, with the time at which the node stored it. */
+void invariants_blame_entry(unsigned node, uint64_t index);
+/* Ends the run. `step` is the step of the project that teaches the rule, such as "3.2", or "".
+ * `node` has just broken it; 0 if that is unknown. */
 _Noreturn void invariants_fail(const char *step, unsigned node, const char *rule,
                                const char *format, ...) PRINTF_LIKE(4, 5);
 
@@ -26,6 +29,8 @@ void applied_node_starts(unsigned node);
 uint64_t applied_index_of(unsigned node);
 /* Compares what the node has applied with the log that it reports. */
 void applied_check(unsigned node, uint64_t snapshot_index, uint64_t commit_index);
+/* Call it after each turn. Fails if a replica has applied an entry differently from another. */
+void applied_check_agreement(void);
 
 /* No run is long enough to reach this index. */
 enum { REPORTED_INDEX_MAX = 10000000 };

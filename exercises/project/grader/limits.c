@@ -113,7 +113,7 @@ static void send_longest_line(struct client *client) {
     client_send(client, request);
     client_sleep(20);
     if (!client->stream)
-        grader_fail(client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, client->topic,
                     "Client %u sent a line of exactly 4,096 bytes, and node 1 closed the "
                     "connection before its newline.",
                     client->id);

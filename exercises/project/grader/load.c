@@ -82,12 +82,12 @@ bool cell_read(struct client *client, struct cell *cell) {
     else if (number < read)
         fault = "an older value than one that a client had already read";
     if (fault)
-        grader_fail(cell->key,
-                    "A read returned %s. At %s, client %u sent %s to node %u, and got %s. By then, "
-                    "clients knew of %s.",
-                    fault, asked, client->id, grader_quote(request), client->node,
-                    grader_quote(reply),
-                    grader_quote(reply_of(cell, read > acknowledged ? read : acknowledged)));
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, cell->key,
+            "A read returned %s. At %s, client %u sent %s to node %u, and got %s. By then, "
+            "clients knew of %s.",
+            fault, asked, client->id, grader_quote(request), client->node, grader_quote(reply),
+            grader_quote(reply_of(cell, read > acknowledged ? read : acknowledged)));
     if (number > cell->read) cell->read = number;
     return true;
 }
@@ -105,11 +105,12 @@ void cell_retry(bool (*attempt)(struct client *client, struct cell *cell), struc
         if (limit_ms == 0 && since_ms < cluster_changed_ms()) since_ms = cluster_changed_ms();
         unsigned allowed_ms = limit_ms ? limit_ms : PROGRESS_TIMEOUT_MS;
         if (cluster_now_ms() - since_ms > allowed_ms)
-            grader_fail(cell->key,
-                        "A request was not answered within %u ms. Client %u has tried to %s %s "
-                        "for %" PRIu64 " ms.",
-                        allowed_ms, client->id, attempt == cell_read ? "read" : "write", cell->key,
-                        cluster_now_ms() - since_ms);
+            grader_fail_on_key(
+                FAILURE_NO_PROGRESS, cell->key,
+                "A request was not answered within %u ms. Client %u has tried to %s %s "
+                "for %" PRIu64 " ms.",
+                allowed_ms, client->id, attempt == cell_read ? "read" : "write", cell->key,
+                cluster_now_ms() - since_ms);
         if (is_answered) return;
         client_reconnect(client, client->node % cluster_size() + 1);
         client_sleep(RETRY_DELAY_MS);
@@ -209,7 +210,7 @@ void load_require_prompt(const char *label, struct load settings, unsigned limit
         cell_retry(cell_read, client_new(settings.node), any_cell(), 0);
     struct cost cost = load_measure(label, settings, 100);
     if (cost.latency_mean_ns > limit_us * NS_PER_US)
-        grader_fail(TOPIC_NONE,
+        grader_fail(FAILURE_TOO_SLOW, TOPIC_NONE,
                     "A client that is alone waits too long. Its requests took %.2f ms on average, "
                     "and the limit is %g ms.",
                     (double)cost.latency_mean_ns / NS_PER_MS, limit_us / 1000.0);
@@ -217,7 +218,7 @@ void load_require_prompt(const char *label, struct load settings, unsigned limit
 
 static void check_waits(struct waits waits, const char *kind, unsigned limit_ms) {
     if (waits.total_ns <= waits.count * limit_ms * NS_PER_MS) return;
-    grader_fail(TOPIC_NONE,
+    grader_fail(FAILURE_TOO_SLOW, TOPIC_NONE,
                 "Clients wait much longer than with the plain reference. With %u writing and %u "
                 "reading, a %s took %.1f ms on average, and the limit is %u ms.",
                 load.settings.writers, load.settings.readers, kind,

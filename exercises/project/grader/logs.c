@@ -33,6 +33,8 @@ void logs_read(struct change *change) {
         if (had) change->removed = (struct position){index, replica->terms[index]};
         replica->terms[index] = term;
         change->first_new = index;
+        if (!replica->has_restarted)
+            group->slots[index].stored_us[change->node % GROUP_SIZE] = cluster_now_us();
     }
 }
 
@@ -49,6 +51,7 @@ static _Noreturn void fail_matching(const struct change *change, uint64_t index,
         advice = "It has just recovered this log from its disk.";
     const char *witness = known->node == change->node ? "Earlier, in its own log,"
                                                       : mem_printf("On node %u", known->node);
+    invariants_blame_entry(change->node, index);
     invariants_fail(follows_snapshot ? "" : step_of(change, "3.3"), change->node,
                     "logs that share an entry are identical up to it",
                     "Node %u has " ENTRY " after one of term %" PRIu64
@@ -112,10 +115,11 @@ static void check_removal(const struct change *change) {
         invariants_fail(step_of(change, is_replaced ? "" : "3.3"), change->node,
                         "a node removes entries only where they conflict with its leader's",
                         "%s Its leader has that entry. %s", describe_loss(change), advice);
-    if (count_holders(change->node, group->committed) <= group_size() / 2)
-        invariants_fail(step_of(change, ""), change->node, "a committed entry stays on a majority",
-                        "%s But node %u has committed up to " ENTRY ". %s", describe_loss(change),
-                        group->committed_by, ENTRY_OF(group->committed), advice);
+    if (count_holders(change->node, group->committed) > group_size() / 2) return;
+    invariants_blame_entry(change->node, change->removed.index);
+    invariants_fail(step_of(change, ""), change->node, "a committed entry stays on a majority",
+                    "%s But node %u has committed up to " ENTRY ". %s", describe_loss(change),
+                    group->committed_by, ENTRY_OF(group->committed), advice);
 }
 
 static void check_log(const struct change *change) {
@@ -177,13 +181,15 @@ static void check_commit(const struct change *change) {
     for (uint64_t index = commit; index >= first && index >= now->snapshot_index && index > 0;
          index--) {
         struct slot *slot = &change->group->slots[index];
-        if (slot->is_committed && slot->committed_term != replica->terms[index])
+        if (slot->is_committed && slot->committed_term != replica->terms[index]) {
+            invariants_blame_entry(change->node, index);
             invariants_fail(step_of(change, "3.3"), change->node,
                             "all nodes commit the same entry at each index",
                             "Node %u has committed " ENTRY ", but the group has committed one of "
                             "term %" PRIu64 " there. A follower may commit only as far as its log "
                             "is known to match the leader's.",
                             change->node, index, replica->terms[index], slot->committed_term);
+        }
         slot->is_committed = true;
         slot->committed_term = replica->terms[index];
     }

@@ -50,8 +50,9 @@ static unsigned ask_owner(struct client *client, const char *key) {
     const char *reply = client_retry(client, request);
     for (unsigned group = 1; group <= GROUPS; group++)
         if (reply_matches(reply, mem_printf("GROUP %u", group))) return group;
-    grader_fail(key, "Client %u sent %s to node %u and got %s; expected GROUP and 1, 2 or 3.",
-                client->id, grader_quote(request), client->node, grader_quote(reply));
+    grader_fail_on_key(FAILURE_WRONG_REPLY, key,
+                       "Client %u sent %s to node %u and got %s; expected GROUP and 1, 2 or 3.",
+                       client->id, grader_quote(request), client->node, grader_quote(reply));
 }
 
 void read_owners(struct client *client) {
@@ -60,12 +61,13 @@ void read_owners(struct client *client) {
         key->owner = ask_owner(client, key->name);
         counts[key->owner]++;
         if (has_left[key->owner])
-            grader_fail(key->name, "Client %u was told that group %u, which has left, owns key %s.",
-                        client->id, key->owner, key->name);
+            grader_fail_on_key(FAILURE_WRONG_REPLY, key->name,
+                               "Client %u was told that group %u, which has left, owns key %s.",
+                               client->id, key->owner, key->name);
     }
     for (unsigned group = 1; group <= GROUPS; group++)
         if (!has_left[group] && counts[group] * 10 < KNOWN_KEYS)
-            grader_fail("",
+            grader_fail(FAILURE_WRONG_REPLY, "",
                         "Clients were told that group %u owns %u of %d keys; a group that has "
                         "joined must own at least a tenth.",
                         group, counts[group], KNOWN_KEYS);
@@ -131,10 +133,11 @@ void membership_set_and_check(struct client *client, unsigned group, bool joins)
     for (unsigned i = 0; i < KNOWN_KEYS; i++) {
         unsigned after = known_keys[i].owner;
         if (after != before[i] && (repeated || group != (joins ? after : before[i])))
-            grader_fail(known_keys[i].name,
-                        "Clients saw %s%s move key %s from group %u to group %u without need.",
-                        repeated ? "a repeated " : "", membership_request(group, joins),
-                        known_keys[i].name, before[i], after);
+            grader_fail_on_key(
+                FAILURE_WRONG_REPLY, known_keys[i].name,
+                "Clients saw %s%s move key %s from group %u to group %u without need.",
+                repeated ? "a repeated " : "", membership_request(group, joins), known_keys[i].name,
+                before[i], after);
     }
 }
 

@@ -24,13 +24,6 @@ static struct client *new_client(unsigned node, const char *key) {
     return client;
 }
 
-static void send_request(struct client *client, const char *request) {
-    trace_event("note", client->node, client->topic,
-                mem_printf("client %u sends %s to node %u", client->id, grader_quote(request),
-                           client->node));
-    client_send(client, mem_printf("%s\n", request));
-}
-
 /* A request without its key. */
 struct request {
     const char *verb, *argument;
@@ -90,19 +83,20 @@ static void interrupt_pair(const struct pair *pair, struct timing timing) {
     for (unsigned each = 1; each <= cluster_size() && cluster_seed() / 2 % 2; each++)
         cluster_slow_disk(each, timing.slow_sync_ms);
 
-    send_request(clients[0], requests[0]);
+    client_send_request(clients[0], requests[0]);
     cluster_run_until(NULL, NULL, timing.gap_us * NS_PER_US);
-    send_request(clients[1], requests[1]);
+    client_send_request(clients[1], requests[1]);
     const char *proof = await_proof(clients, requests, pair->proof);
     cut_power(node);
     workers_stop();
 
     const char *reply = client_retry(new_client(1, key), get);
     if (proof && !reply_matches(reply, pair->result))
-        grader_fail(key,
-                    "A power cut undid a write that a reply had already shown. The write was %s, "
-                    "and %s. After the restart, %s got %s.",
-                    grader_quote(requests[0]), proof, grader_quote(get), grader_quote(reply));
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, key,
+            "A power cut undid a write that a reply had already shown. The write was %s, "
+            "and %s. After the restart, %s got %s.",
+            grader_quote(requests[0]), proof, grader_quote(get), grader_quote(reply));
     cluster_start_all();
 }
 
@@ -121,8 +115,8 @@ struct twin {
 static struct twin send_twice(unsigned node, const char *key, const char *request) {
     struct twin twin = {new_client(node, key), new_client(node, key), .request = NULL};
     twin.request = mem_printf("ONCE twin%u 1 %s", twin.client->id, request);
-    send_request(twin.client, twin.request);
-    send_request(twin.copy, twin.request);
+    client_send_request(twin.client, twin.request);
+    client_send_request(twin.copy, twin.request);
     return twin;
 }
 
@@ -132,15 +126,17 @@ static void receive_twice(struct twin *twin) {
     if (reply_is_unknown(twin->reply)) {
         twin->reply = second;
     } else if (!reply_is_unknown(second) && strcmp(second, twin->reply) != 0) {
-        grader_fail(twin->client->topic,
-                    "Two copies of a request with ONCE got different replies. %s got %s and %s.",
-                    grader_quote(twin->request), grader_quote(twin->reply), grader_quote(second));
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, twin->client->topic,
+            "Two copies of a request with ONCE got different replies. %s got %s and %s.",
+            grader_quote(twin->request), grader_quote(twin->reply), grader_quote(second));
     }
     if (reply_is_unknown(twin->reply))
-        grader_fail(twin->client->topic,
-                    "A write was not served, although no node had failed. Two copies of %s were "
-                    "sent, while another client wrote and disconnected.",
-                    grader_quote(twin->request));
+        grader_fail_on_key(
+            FAILURE_NO_PROGRESS, twin->client->topic,
+            "A write was not served, although no node had failed. Two copies of %s were "
+            "sent, while another client wrote and disconnected.",
+            grader_quote(twin->request));
     client_reconnect(twin->client, 1);
     client_reconnect(twin->copy, 1);
 }
@@ -156,9 +152,9 @@ static void write_together(unsigned node, struct twin *twins, unsigned count, co
                   {{"ADD", " 5"}, "VALUE 5"}};
     struct client *quitter = new_client(node, new_key());
     struct client *pipeliner = new_client(node, new_key());
-    send_request(quitter, mem_printf("PUT %s 1", quitter->topic));
+    client_send_request(quitter, mem_printf("PUT %s 1", quitter->topic));
     for (size_t i = 0; i < ARRAY_LEN(script); i++)
-        send_request(pipeliner, with_key(script[i].request, pipeliner->topic));
+        client_send_request(pipeliner, with_key(script[i].request, pipeliner->topic));
     for (unsigned i = 0; i < count; i++) {
         struct request request = {i % 3 == 2 ? "DEL" : "PUT",
                                   i % 3 == 2 ? "" : mem_printf(" %s", grader_unique_value(0))};
@@ -189,8 +185,8 @@ static void share_keys(unsigned count) {
     for (unsigned i = 0; i < count; i++)
         for (unsigned j = 0; j < i; j++)
             if (strcmp(adds[i].reply, adds[j].reply) == 0)
-                grader_fail(
-                    counter,
+                grader_fail_on_key(
+                    FAILURE_BAD_HISTORY, counter,
                     "Two increments of one counter got the same sum. Both %s and %s got %s.",
                     grader_quote(adds[i].request), grader_quote(adds[j].request),
                     grader_quote(adds[i].reply));

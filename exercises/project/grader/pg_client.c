@@ -53,17 +53,16 @@ void pg_send_code(struct pg_client *pg, uint32_t code) {
 
 void pg_send_query(struct pg_client *pg, const char *sql) {
     const struct client *client = pg->client;
-    trace_event(
-        "send", client->node, client->topic,
-        mem_printf("client %u sends %s to node %u", client->id, grader_quote(sql), client->node));
+    client_trace_request(client, sql);
     /* Writing to a closed connection would open a new one, without a startup phase. */
     if (client->stream) pg_send(pg, 'Q', slice_of(sql, strlen(sql) + 1));
 }
 
 static _Noreturn void reject(const struct exchange *exchange, const char *problem) {
     const struct client *client = exchange->pg->client;
-    grader_fail(client->topic, "Client %u sent %s to node %u, and %s. Message types received:%s.",
-                client->id, exchange->request, client->node, problem,
+    grader_fail(FAILURE_WRONG_REPLY, client->topic,
+                "Client %u sent %s to node %u, and %s. Message types received:%s.", client->id,
+                exchange->request, client->node, problem,
                 *exchange->types ? exchange->types : " none");
 }
 
@@ -240,6 +239,10 @@ static void read_status(struct exchange *exchange, char expected) {
 
 static void trace_reply(const struct exchange *exchange, const char *kind, const char *text) {
     const struct client *client = exchange->pg->client;
+    bool is_reply = strcmp(kind, "reply") == 0;
+    if (is_reply) storm_note_progress();
+    trace_field("client", "%u", client->id);
+    trace_field(is_reply ? "reply" : "failure", "%s", text);
     trace_event(kind, client->node, client->topic,
                 mem_printf("client %u, node %u: %s -> %s", client->id, client->node,
                            exchange->request, text));
@@ -369,8 +372,9 @@ bool pg_reply_is_unknown(struct pg_reply reply) {
 
 static _Noreturn void mismatch(const struct pg_client *pg, const char *sql, const char *got,
                                const char *expected) {
-    grader_fail(pg->client->topic, "Client %u sent %s to node %u and got %s; expected %s.",
-                pg->client->id, grader_quote(sql), pg->client->node, got, expected);
+    grader_fail(FAILURE_WRONG_REPLY, pg->client->topic,
+                "Client %u sent %s to node %u and got %s; expected %s.", pg->client->id,
+                grader_quote(sql), pg->client->node, got, expected);
 }
 
 void pg_check(struct pg_client *pg, const char *sql, struct pg_reply reply, const char *outcome) {
@@ -379,6 +383,10 @@ void pg_check(struct pg_client *pg, const char *sql, struct pg_reply reply, cons
                            : strncmp(outcome, "error", 5) == 0
                                ? outcome
                                : describe((struct pg_reply){.outcome = outcome});
+    if (!reply.outcome)
+        grader_fail(FAILURE_NO_PROGRESS, pg->client->topic,
+                    "Client %u sent %s to node %u and got no reply; expected %s.", pg->client->id,
+                    grader_quote(sql), pg->client->node, expected);
     mismatch(pg, sql, describe(reply), expected);
 }
 

@@ -42,7 +42,7 @@ static enum fate judge(struct pg_client *pg, const char *sql, struct pg_reply re
     if (pg_reply_is_unknown(reply)) return IN_DOUBT;
     if (pg_reply_is(reply, tag)) return COMMITTED;
     if (pg_reply_is(reply, "error"))
-        grader_fail(pg->client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, pg->client->topic,
                     "Client %u sent the valid statement %s to node %u and got %s %s. A conflict or "
                     "a fault must get 40001 or 40003.",
                     pg->client->id, grader_quote(sql), pg->client->node, reply.outcome,
@@ -98,17 +98,17 @@ static bool check_attempt(unsigned number, const char *rows) {
     const char *topic = mem_printf("entry %u", number);
     bool exists = has_row(rows, (int)number);
     if (exists != has_row(rows, -(int)number))
-        grader_fail(topic,
+        grader_fail(FAILURE_BAD_HISTORY, topic,
                     "Clients saw only a part of a transaction. It inserted the rows %u and -%u, "
                     "and got %s. Only one of them exists.",
                     number, number, attempt->told);
     if (attempt->fate == NOT_COMMITTED && exists)
-        grader_fail(topic,
+        grader_fail(FAILURE_BAD_HISTORY, topic,
                     "Clients saw the rows of a transaction that was reported as failed. It "
                     "inserted %u and -%u, and got %s. A client that retries it applies it twice.",
                     number, number, attempt->told);
     if (attempt->fate == COMMITTED && !exists)
-        grader_fail(topic,
+        grader_fail(FAILURE_BAD_HISTORY, topic,
                     "Clients did not find the rows of a transaction that was reported as "
                     "committed. It inserted %u and -%u, and got %s.",
                     number, number, attempt->told);
@@ -127,7 +127,7 @@ static void check_entries(struct pg_client *pg) {
     const char *row = strstr(reply.rows, " (0,");
     unsigned long total = row ? strtoul(row + 4, NULL, 10) : 0;
     if (!row || total < least || total > least + increments[IN_DOUBT])
-        grader_fail("row 0",
+        grader_fail(FAILURE_BAD_HISTORY, "row 0",
                     "Clients saw a counter that disagrees with their replies. It is %lu, after %u "
                     "increments that committed and %u that are in doubt.",
                     total, least, increments[IN_DOUBT]);
@@ -159,8 +159,9 @@ void scenario_pg_conflicts(void) {
     workers_stop();
     check_entries(pg);
     if (aborts == 0 && unexplained > WORKERS)
-        grader_fail("", "Clients got 40003 for their conflicts, and never 40001. No fault was "
-                        "injected, and they cannot retry a transaction that may have committed.");
+        grader_fail(FAILURE_WRONG_REPLY, "",
+                    "Clients got 40003 for their conflicts, and never 40001. No fault was "
+                    "injected, and they cannot retry a transaction that may have committed.");
 }
 
 void scenario_pg_swarm(void) {

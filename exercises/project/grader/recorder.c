@@ -13,13 +13,14 @@
 #include "probe.h"
 #include "replicas.h"
 
-enum { ADDRESSES_MAX = 200, FRAMES_MAX = 32, ENTRIES_SHOWN = 8 };
+enum { ADDRESSES_MAX = 600, FRAMES_MAX = 32, ENTRIES_SHOWN = 8 };
 enum { BYTES_SHOWN = 96, REPLY_BYTES_SHOWN = 1024 };
 enum { WINDOWS_MAX = 64, EVENTS_AROUND_STOP = 2000, CLOCK_INTERVAL = 1024 };
 enum { BLOCK_SLOTS = 1 << 16, ENDLESS_LOOP_BLOCKS = 100 * 1000 * 1000 };
 enum { CLIENT_IDS = 100 }; /* client n is numbered CLIENT_IDS + n */
 
-/* A call stack, or the basic blocks that have run. Relative to node_start. */
+/* A call stack, or the basic blocks that have run, each followed by the place from which its
+ * function was called. Relative to node_start. */
 struct addresses {
     unsigned id, count;
     intptr_t list[ADDRESSES_MAX];
@@ -134,8 +135,20 @@ static _Noreturn void end_replay(void) {
  * of a nearby statement, which may not have run. */
 static void drop_empty_block(struct addresses *path, intptr_t next) {
     enum { CALL_BYTES_MAX = 5 };
-    intptr_t bytes = path->count > 0 ? next - path->list[path->count - 1] : 0;
-    if (bytes > 0 && bytes <= CALL_BYTES_MAX) path->count--;
+    intptr_t bytes = path->count > 0 ? next - path->list[path->count - 2] : 0;
+    if (bytes > 0 && bytes <= CALL_BYTES_MAX) path->count -= 2;
+}
+
+/* The return address of the function that called the one with this frame. On these processors, a
+ * frame begins with the caller's frame pointer and the return address. */
+static uintptr_t return_address_of_caller(void **frame) {
+#if defined(__x86_64__) || defined(__aarch64__)
+    void **caller = frame[0];
+    return (uintptr_t)caller[1];
+#else
+    (void)frame;
+    return 0;
+#endif
 }
 
 /* The compiler calls this at the start of each basic block of the learner's code. */
@@ -152,6 +165,8 @@ void __sanitizer_cov_trace_pc(void) {
     if (*seen_in == recorder.boundaries || recorder.path.count == ADDRESSES_MAX) return;
     *seen_in = recorder.boundaries;
     recorder.path.list[recorder.path.count++] = relative(address);
+    recorder.path.list[recorder.path.count++] =
+        relative(return_address_of_caller(__builtin_frame_address(0)) - 1);
 }
 
 static void open_window(void) {
@@ -320,7 +335,9 @@ void recorder_trace(const char *kind, unsigned node) {
     if (!recorder.is_on) return;
     bool is_logged = strcmp(kind, "log") == 0;
     if (is_logged) count_event(true);
-    if (!is_logged && strcmp(kind, "applied") != 0 && strcmp(kind, "state") != 0) begin_step(0);
+    bool is_reported =
+        strcmp(kind, "applied") == 0 || strcmp(kind, "skipped") == 0 || strcmp(kind, "state") == 0;
+    if (!is_logged && !is_reported) begin_step(0);
     emit((struct record){'T', node, is_logged ? current_stack() : 0,
                          .object = recorder.trace_lines});
     recorder.trace_lines++;
@@ -333,7 +350,8 @@ void recorder_report(unsigned node) {
                          ? report->last_index - ENTRIES_SHOWN
                          : report->snapshot_index;
     struct buf text = BUF_INIT;
-    buf_printf(&text, "%" PRIu64 " %" PRIu64, report->commit_index, first);
+    buf_printf(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64, applied_index_of(node),
+               report->commit_index, first);
     for (uint64_t index = first + 1; index <= report->last_index; index++)
         buf_printf(&text, " %" PRIu64, replicas[node].terms[index]);
     buf_append_byte(&text, 0);
@@ -346,7 +364,8 @@ void recorder_report(unsigned node) {
     buf_deinit(&text);
 }
 
-enum status recorder_disk(unsigned node, enum status status, const char *format, ...) {
+enum status recorder_disk(unsigned node, enum status status, const char *operation,
+                          const char *path, const char *format, ...) {
     if (!recorder.is_on) return status;
     count_event(true);
     if (!recorder.is_open) return status;
@@ -356,14 +375,28 @@ enum status recorder_disk(unsigned node, enum status status, const char *format,
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     text[strcspn(text, "\t\n")] = '\0';
-    emit((struct record){'F', node, current_stack(), .length = status, .text = text});
+    char *columns = mem_printf("%s\t%.*s\t%s", operation, (int)strcspn(path, "\t\n"), path, text);
+    emit((struct record){'F', node, current_stack(), .length = status, .text = columns});
+    mem_free(columns);
     return status;
+}
+
+void recorder_apply(unsigned node, uint64_t index, bool is_first, const char *command,
+                    const char *reply) {
+    if (!recorder.is_on) return;
+    end_path();
+    count_event(true);
+    if (!recorder.is_open) return;
+    char *columns = mem_printf("%s\t%s", command, reply);
+    emit((struct record){'E', node, current_stack(), .object = index, .length = is_first,
+                         .text = columns});
+    mem_free(columns);
 }
 
 uint64_t recorder_last_event(void) { return recorder.is_open ? recorder.events : 0; }
 
-void recorder_loss(unsigned node, uint64_t event, const char *outcome) {
-    print_record((struct record){'U', node, .object = event, .text = outcome});
+void recorder_loss(unsigned node, uint64_t event, const char *sectors) {
+    print_record((struct record){'U', node, .object = event, .text = sectors});
 }
 
 static uint64_t number_in(const char *variable) {
@@ -385,3 +418,5 @@ void recorder_start(void) {
     if (path && recorder.window_count > 0) recorder.out = fopen(path, "w");
     recorder.is_on = recorder.out || recorder.stop_at;
 }
+
+bool recorder_is_on(void) { return recorder.is_on; }

@@ -16,7 +16,8 @@ static struct write *unsynced[PROJECT_NODES_MAX + 1];
 
 void recorder_write(unsigned node, const char *const *path, uint64_t offset, struct slice data,
                     enum status status) {
-    recorder_disk(node, status, "write %zu B at %" PRIu64 " of %s", data.len, offset, *path);
+    recorder_disk(node, status, "write", *path, "write %zu B at %" PRIu64 " of %s", data.len,
+                  offset, *path);
     if (status != STATUS_OK || data.len == 0 || recorder_last_event() == 0) return;
     struct write write = {recorder_last_event(), offset, path, BUF_INIT, unsynced[node]};
     buf_append_slice(&write.data, data);
@@ -39,29 +40,42 @@ void recorder_forget_writes(unsigned node, const char *path) {
     }
 }
 
+/* What a part of a write, which lies within one sector, now reads as. */
+static const char *state_of(struct file *file, uint64_t offset, struct slice written) {
+    static const uint8_t zeros[SECTOR_BYTES];
+    uint8_t sector[SECTOR_BYTES];
+    struct error error;
+    size_t read;
+    if (!file || file_read_at(file, offset, sector, written.len, &read, &error) != STATUS_OK ||
+        read < written.len)
+        return "lost";
+    if (memcmp(sector, written.data, read) == 0) return "data";
+    return memcmp(sector, zeros, read) == 0 ? "zeros" : "lost";
+}
+
 /* It reads below the layer that injects faults, which has stopped working. */
-static size_t surviving_bytes(unsigned node, const struct write *write) {
+static void check_write(unsigned node, const struct write *write) {
     struct env *env = &cluster_sim()->machines[node]->base;
     struct error error;
     struct file *file;
-    if (env_file_open(env, *write->path, FILE_READ, &file, &error) != STATUS_OK) return 0;
-    size_t kept = 0;
-    for (size_t at = 0, len, read; at < write->data.len; at += len) {
-        uint8_t sector[SECTOR_BYTES];
+    if (env_file_open(env, *write->path, FILE_READ, &file, &error) != STATUS_OK) file = NULL;
+    struct buf sectors = BUF_INIT;
+    bool is_intact = true;
+    for (size_t at = 0, len; at < write->data.len; at += len) {
         len = SECTOR_BYTES - (write->offset + at) % SECTOR_BYTES;
         if (len > write->data.len - at) len = write->data.len - at;
-        if (file_read_at(file, write->offset + at, sector, len, &read, &error) == STATUS_OK &&
-            read == len && memcmp(sector, write->data.data + at, len) == 0)
-            kept += len;
+        const char *state =
+            state_of(file, write->offset + at, slice_of(write->data.data + at, len));
+        is_intact &= strcmp(state, "data") == 0;
+        buf_printf(&sectors, "%s ", state);
     }
-    file_close(file);
-    return kept;
+    buf_append_byte(&sectors, 0);
+    if (!is_intact) recorder_loss(node, write->event, (const char *)sectors.data);
+    buf_deinit(&sectors);
+    if (file) file_close(file);
 }
 
 void recorder_check_writes(unsigned node) {
-    for (; unsynced[node]; drop_write(&unsynced[node])) {
-        const struct write *write = unsynced[node];
-        size_t kept = surviving_bytes(node, write);
-        if (kept < write->data.len) recorder_loss(node, write->event, kept ? "torn" : "undone");
-    }
+    for (; unsynced[node]; drop_write(&unsynced[node]))
+        check_write(node, unsynced[node]);
 }

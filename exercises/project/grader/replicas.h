@@ -44,6 +44,7 @@ struct slot {
     struct version *versions;
     bool is_committed; /* false also if it was discarded before it could be reported */
     uint64_t committed_term;
+    uint64_t stored_us[GROUP_SIZE]; /* by node % GROUP_SIZE: when it last got an entry here */
 };
 
 struct group {

@@ -54,7 +54,7 @@ static bool ask_while_young(const struct snapshot *snapshot, const char *request
     if (transaction_expect(snapshot->client, request, reply)) return true;
     uint64_t age_ms = cluster_now_ms() - snapshot->began_ms;
     if (age_ms < READER_MS)
-        grader_fail(snapshot->client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, snapshot->client->topic,
                     "Client %u lost a transaction that was less than %d s old. It sent %s after "
                     "%" PRIu64 " ms. There were no faults or conflicts.",
                     snapshot->client->id, READER_MS / 1000, grader_quote(request), age_ms);
@@ -244,11 +244,12 @@ void scenario_old_writer(void) {
         let_transaction_age(client, round);
         if (transaction_expect(client, mem_printf("PUT %s 1", skew.created), "OK") &&
             transaction_expect(client, "COMMIT", "OK") && skew.has_deleted)
-            grader_fail(skew.deleted,
-                        "Clients committed two transactions that exclude each other. One found "
-                        "key %s absent and deleted key %s. The other had read the deleted key "
-                        "long before, and created the absent one.",
-                        skew.created, skew.deleted);
+            grader_fail_on_key(
+                FAILURE_BAD_HISTORY, skew.deleted,
+                "Clients committed two transactions that exclude each other. One found "
+                "key %s absent and deleted key %s. The other had read the deleted key "
+                "long before, and created the absent one.",
+                skew.created, skew.deleted);
         /* A transaction of the same age that has only written must be told the truth. */
         const char *reply = is_open ? transaction_commit(blind) : NULL;
         if (!reply_is_unknown(reply))
@@ -319,7 +320,7 @@ static void check_outcome(struct client *reader, const struct commit *commit) {
     if ((written == KEYS && !reply_matches(reply, "ABORTED")) ||
         (written == 0 && !reply_matches(reply, "OK")))
         return;
-    grader_fail(reader->topic,
+    grader_fail(FAILURE_BAD_HISTORY, reader->topic,
                 "A commit that was interrupted long ago has the wrong outcome. COMMIT got %s, and "
                 "%u of its %d keys exist.",
                 grader_quote(reply), written, KEYS);

@@ -61,7 +61,7 @@ static void check_reply(const struct client *client, struct query query, const c
         all = mem_printf("%s (%u)", all, query.version);
     bool has_all = reply_matches(reply, all), has_none = reply_matches(reply, "ROWS");
     if ((has_all && query.expected != NO_ROWS) || (has_none && query.expected != ALL_ROWS)) return;
-    grader_fail(client->topic,
+    grader_fail(FAILURE_BAD_HISTORY, client->topic,
                 "A query saw %s. Client %u sent %s to node %u, and got %s. Each transaction gives "
                 "all %d rows the same number; the last one acknowledged was %u.",
                 has_all || has_none ? "the tables as of the wrong time"
@@ -163,7 +163,8 @@ static void cross_updates(struct client *client) {
         replies[i] = client_receive(clients[i], requests[i]);
     if (reply_matches(replies[0], half) && reply_matches(replies[1], half))
         grader_fail(
-            "", "Two UPDATEs each missed the rows that the other changed. Both %s and %s got %s.",
+            FAILURE_BAD_HISTORY, "",
+            "Two UPDATEs each missed the rows that the other changed. Both %s and %s got %s.",
             grader_quote(requests[0]), grader_quote(requests[1]), grader_quote(half));
     client_sleep(3000);
 }

@@ -38,7 +38,7 @@ void sql_check(struct client *client, const char *statement, const char *reply,
                     : i == wanted.count ? -1
                                         : strcmp(got.items[i], wanted.items[i]);
         if (order == 0) continue;
-        grader_fail(client->topic,
+        grader_fail(FAILURE_WRONG_REPLY, client->topic,
                     "Client %u sent %s to node %u and got %s; expected %s, in any order. %s row:%s",
                     client->id, grader_quote(statement), client->node, grader_quote(reply),
                     grader_quote(expected), order > 0 ? "Missing" : "Unexpected",

@@ -30,8 +30,9 @@ static void expect_value(struct client *client, const char *key, const char *exp
         reply = *value ? mem_printf("VALUE %s", value) : "NONE";
     }
     if (!reply_matches(reply, wanted))
-        grader_fail(key, "Clients lost a write to key %s: client %u read %s, expected %s. %s", key,
-                    client->id, grader_quote(reply), grader_quote(wanted), reason);
+        grader_fail_on_key(FAILURE_BAD_HISTORY, key,
+                           "Clients lost a write to key %s: client %u read %s, expected %s. %s",
+                           key, client->id, grader_quote(reply), grader_quote(wanted), reason);
 }
 
 /* A transaction reads 100 and writes 200, while another client sends a plain write. */
@@ -65,10 +66,11 @@ static const char *run_race(struct client *client, struct race *race, enum race_
         const char *again = transaction_ask(client, get);
         if (!again) return "ABORTED";
         if (!reply_matches(again, "VALUE 100"))
-            grader_fail(race->key,
-                        "Client %u read key %s twice in one transaction, and got \"VALUE 100\" and "
-                        "then %s. A plain write must not change what an open transaction has read.",
-                        client->id, race->key, grader_quote(again));
+            grader_fail_on_key(
+                FAILURE_BAD_HISTORY, race->key,
+                "Client %u read key %s twice in one transaction, and got \"VALUE 100\" and "
+                "then %s. A plain write must not change what an open transaction has read.",
+                client->id, race->key, grader_quote(again));
     }
     if (kind == IN_READ_ONLY) {
         transaction_commit(client);
@@ -97,10 +99,18 @@ static void check_race(struct client *client, const struct race *race, const cha
         mem_printf("A transaction read 100 and %s, so the plain %s comes after it.",
                    reply_matches(outcome, "OK") ? "committed 200" : "did not commit a write",
                    grader_quote(race->request));
+    if (reply_matches(outcome, "OK") && reply_matches(race->reply, "VALUE 101"))
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, race->key,
+            "Clients lost a write to key %s: a transaction and a plain ADD both read 100, and "
+            "both succeeded. Once the ADD had made it 101, the COMMIT of 200 had to abort. If "
+            "that COMMIT was already under way, the ADD could wait for it instead.",
+            race->key);
     if (!reply_matches(race->reply, reply))
-        grader_fail(race->key, "Clients lost a write to key %s: %s got %s, expected %s. %s",
-                    race->key, grader_quote(race->request), grader_quote(race->reply),
-                    grader_quote(reply), reason);
+        grader_fail_on_key(FAILURE_BAD_HISTORY, race->key,
+                           "Clients lost a write to key %s: %s got %s, expected %s. %s", race->key,
+                           grader_quote(race->request), grader_quote(race->reply),
+                           grader_quote(reply), reason);
     expect_value(client, race->key, expected, reason);
 }
 
@@ -152,12 +162,13 @@ void scenario_mixed_skew(void) {
         const char *outcome = transaction_commit(client);
         workers_stop();
         if (reply_matches(outcome, "OK") && *overwrite.seen == '\0')
-            grader_fail(overwrite.read_key,
-                        "Clients saw two transactions that fit no serial order. The first found "
-                        "key %s absent, wrote key %s and committed. The second began after a plain "
-                        "write to %s, so it comes later, but found %s absent.",
-                        overwrite.read_key, overwrite.written_key, overwrite.read_key,
-                        overwrite.written_key);
+            grader_fail_on_key(
+                FAILURE_BAD_HISTORY, overwrite.read_key,
+                "Clients saw two transactions that fit no serial order. The first found "
+                "key %s absent, wrote key %s and committed. The second began after a plain "
+                "write to %s, so it comes later, but found %s absent.",
+                overwrite.read_key, overwrite.written_key, overwrite.read_key,
+                overwrite.written_key);
         client_sleep(500);
     }
 }
@@ -215,8 +226,9 @@ static void check_counter(struct client *client, struct pair *pair, unsigned sid
     unsigned number = (unsigned)strtoul(value, NULL, 10);
     unsigned transactions = number / TRANSACTION_AMOUNT, adds = number % TRANSACTION_AMOUNT;
     bool too_low = transactions < before.transactions || adds < before.adds[side];
-    if (too_low || transactions > pair->sent.transactions || adds > pair->sent.adds[side])
-        grader_fail(pair->topic,
+    if (too_low || transactions > pair->sent.transactions || adds > pair->sent.adds[side]) {
+        grader_blame("keys", "%s", pair->keys[side]);
+        grader_fail(FAILURE_BAD_HISTORY, pair->topic,
                     "Client %u saw the value %s of counter %s, which %s. Each transaction adds "
                     "1000 to %s, and each plain ADD adds 1 to one of them. The value shows %u "
                     "transactions and %u ADDs; expected %u to %u transactions and %u to %u ADDs.",
@@ -224,6 +236,7 @@ static void check_counter(struct client *client, struct pair *pair, unsigned sid
                     too_low ? "lacks an earlier write" : "is too high", pair->topic, transactions,
                     adds, before.transactions, pair->sent.transactions, before.adds[side],
                     pair->sent.adds[side]);
+    }
     pair->seen.transactions = max(pair->seen.transactions, transactions);
     pair->seen.adds[side] = max(pair->seen.adds[side], adds);
 }

@@ -9,10 +9,10 @@ static void check_outage(unsigned group) {
     probe_keys();
     for (const struct known_key *key = known_keys; key < known_keys + KNOWN_KEYS; key++)
         if (key->served == (key->owner == group))
-            grader_fail(key->name,
-                        "Clients %s key %s while group %u was down, although OWNER named group %u.",
-                        key->served ? "could read" : "could not read", key->name, group,
-                        key->owner);
+            grader_fail_on_key(
+                key->served ? FAILURE_WRONG_REPLY : FAILURE_NO_PROGRESS, key->name,
+                "Clients %s key %s while group %u was down, although OWNER named group %u.",
+                key->served ? "could read" : "could not read", key->name, group, key->owner);
     cluster_start_all();
 }
 
@@ -207,9 +207,9 @@ static void expect_all_served(const char *when) {
     probe_keys();
     for (const struct known_key *key = known_keys; key < known_keys + KNOWN_KEYS; key++)
         if (!key->served)
-            grader_fail(key->name,
-                        "Clients asked one node for key %s for 30 s %s, without success.",
-                        key->name, when);
+            grader_fail_on_key(FAILURE_NO_PROGRESS, key->name,
+                               "Clients asked one node for key %s for 30 s %s, without success.",
+                               key->name, when);
 }
 
 /* No gateway gets a request between the move and the power cut, so their caches are stale. */
@@ -241,7 +241,7 @@ static void stall_move(struct client *client, unsigned group, bool joins) {
     client_reconnect(client, cluster_running_node());
     const char *reply = membership_ask(client, group, joins);
     if (!reply_is_unknown(reply))
-        grader_fail("",
+        grader_fail(FAILURE_WRONG_REPLY, "",
                     "Client %u got %s for %s while that group was down; expected UNAVAILABLE or no "
                     "reply, because the move cannot be complete.",
                     client->id, grader_quote(reply), grader_quote(request));
@@ -254,10 +254,10 @@ static void stall_move(struct client *client, unsigned group, bool joins) {
     membership_set_and_check(client, group, joins);
     for (unsigned i = 0; i < KNOWN_KEYS; i++)
         if (!before[i].served && before[i].owner == known_keys[i].owner)
-            grader_fail(before[i].name,
-                        "Clients could not read key %s while %s was waiting for that group, "
-                        "although the key stays in group %u.",
-                        before[i].name, request, before[i].owner);
+            grader_fail_on_key(FAILURE_NO_PROGRESS, before[i].name,
+                               "Clients could not read key %s while %s was waiting for that group, "
+                               "although the key stays in group %u.",
+                               before[i].name, request, before[i].owner);
     change_keys(client);
 }
 

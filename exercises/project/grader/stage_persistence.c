@@ -65,7 +65,7 @@ static void overwrite_keys(struct client *client, const char **values) {
             uint64_t bytes = cluster_is_up(node) ? cluster_disk_bytes(node) : 0;
             if (bytes > DISK_BYTES_MAX)
                 grader_fail(
-                    client->topic,
+                    FAILURE_TOO_LARGE, client->topic,
                     "Clients' writes made the files of node %u grow to %" PRIu64 " bytes; "
                     "the limit is 1 MiB. There were %u writes to %d keys, which hold 40 kB.",
                     node, bytes, i + 1, KEYS);

@@ -21,7 +21,8 @@ static void run(struct pg_client *pg, const char *sql, const char *outcome) {
 
 static void start(struct pg_client *pg) {
     if (!pg_start(pg))
-        grader_fail("", "Client %u sent a StartupMessage to node %u, and got no ReadyForQuery.",
+        grader_fail(FAILURE_NO_PROGRESS, "",
+                    "Client %u sent a StartupMessage to node %u, and got no ReadyForQuery.",
                     pg->client->id, pg->client->node);
 }
 
@@ -31,7 +32,7 @@ static void ask_for_encryption(struct pg_client *pg, uint32_t code) {
     bool has_reply = client_await_bytes(client, 1);
     client_sleep(20);
     if (!has_reply || client->input.len != 1 || client->input.data[0] != 'N' || !client->stream)
-        grader_fail("",
+        grader_fail(FAILURE_WRONG_REPLY, "",
                     "Client %u sent %s to node %u and got %zu bytes%s; expected the single byte "
                     "'N', on a connection that stays open.",
                     client->id, code == PG_SSL ? "an SSLRequest" : "a GSSENCRequest", client->node,
@@ -42,7 +43,8 @@ static void ask_for_encryption(struct pg_client *pg, uint32_t code) {
 static void expect_close(struct pg_client *pg, const char *sent) {
     struct client *client = pg->client;
     if (client_await_bytes(client, 1) || client->stream)
-        grader_fail("", "Client %u sent %s to node %u, which %s; expected a closed connection.",
+        grader_fail(FAILURE_WRONG_REPLY, "",
+                    "Client %u sent %s to node %u, which %s; expected a closed connection.",
                     client->id, sent, client->node, client->input.len ? "replied" : "did nothing");
     move_anywhere(pg);
 }

@@ -9,7 +9,7 @@ static void agreement(void) {
     invariants_await_followers();
     client_sleep(10000);
     if (invariants_term(1) > term + 2)
-        invariants_fail("3.2", 1, "without faults, a leader stays",
+        invariants_fail("3.2", 0, "without faults, a leader stays",
                         "The term rose from %" PRIu64 " to %" PRIu64 ". Heartbeats must be more "
                         "frequent than election timeouts, and must restart a follower's timer.",
                         term, invariants_term(1));

@@ -44,10 +44,11 @@ static void probe_step(struct client *client, void *arg) {
     if (key->served)
         client_check(client, request, reply, "VALUE 7");
     else if (++key->outages > 1)
-        grader_fail(key->name,
-                    "Client %u got %s for key %s, which was also unavailable while a different "
-                    "group was down. A key may depend on one group only.",
-                    client->id, grader_quote(reply), key->name);
+        grader_fail_on_key(
+            FAILURE_NO_PROGRESS, key->name,
+            "Client %u got %s for key %s for 30 s, in the outages of two different groups. "
+            "In at least one of them, the key's own group was running.",
+            client->id, grader_quote(reply), key->name);
 }
 
 static void group_loss(void) {
@@ -63,7 +64,7 @@ static void group_loss(void) {
         for (unsigned i = 0; i < KEYS; i++)
             served += keys[i].served;
         if (served < KEYS / 3 || served == KEYS)
-            grader_fail("",
+            grader_fail(served == KEYS ? FAILURE_WRONG_REPLY : FAILURE_NO_PROGRESS, "",
                         "Clients could write %u of %d keys while nodes %u to %u were down; each "
                         "group must own some of the keys, and at most two thirds may depend on it.",
                         served, KEYS, first, last);
@@ -118,10 +119,11 @@ static void overwrite_plain_write(unsigned gateway, const char *key, bool delete
     client_receive(writer, request);
     const char *reply = client_retry(other, get);
     if (is_applied && !reply_matches(reply, "VALUE second"))
-        grader_fail(key,
-                    "Clients saw a write without ONCE take effect twice. Client %u sent %s to node "
-                    "%u, once. Client %u saw its effect, wrote \"second\", and then read %s.",
-                    writer->id, grader_quote(request), gateway, other->id, grader_quote(reply));
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, key,
+            "Clients saw a write without ONCE take effect twice. Client %u sent %s to node "
+            "%u, once. Client %u saw its effect, wrote \"second\", and then read %s.",
+            writer->id, grader_quote(request), gateway, other->id, grader_quote(reply));
 }
 
 static void forwarding(void) {

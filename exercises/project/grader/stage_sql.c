@@ -327,7 +327,7 @@ static void races(void) {
         workers_stop();
         if (racers[0].has_written && racers[1].has_written)
             grader_fail(
-                topic,
+                FAILURE_BAD_HISTORY, topic,
                 "Clients committed two %s that exclude each other. One ran %s and the other "
                 "%s, and neither saw the other's write. Whatever a statement reads must be "
                 "validated or locked, also if it finds nothing.",

@@ -1,5 +1,7 @@
 /* stage_transactions.c - stage 6. Transactions that can conflict run in separate workers and may
  * wait or abort, so that locking and optimistic designs both pass. */
+#include <stdio.h>
+
 #include "moments.h"
 #include "serializable_film.h"
 #include "transaction.h"
@@ -72,7 +74,8 @@ static int parse_list(const struct client *client, const char *value, int *list)
         char *end;
         unsigned long number = strtoul(at, &end, 10);
         if (*end != ',' || number >= history.count || length == HISTORY_LIST)
-            grader_fail(client->topic, "Client %u read %s, which no client wrote.", client->id,
+            grader_fail(FAILURE_WRONG_REPLY, client->topic,
+                        "Client %u read %s, which no client wrote.", client->id,
                         grader_quote(value));
         list[length++] = (int)number;
         at = end + 1;
@@ -129,6 +132,21 @@ static void append_step(struct client *client, void *arg) {
     if (history.count < TRANSACTIONS_MAX) run_plan(client, &plan);
 }
 
+/* Each line of the film but the last is an edge between two transactions; see cycle.py. */
+static void blame_cycle(const char *film) {
+    const char *format = "{\"kind\":%*[^,],\"from\":%7[^,],\"to\":%*[^,],\"list\":%c";
+    for (char from[8], list; sscanf(film, format, from, &list) == 2;
+         film = strchr(film, '\n') + 1) {
+        grader_blame("transactions", "T%s", from);
+        if (list != '-') grader_blame("keys", "%s", keys[list - '0']);
+    }
+}
+
+static void blame_accounts(void) {
+    for (unsigned i = 0; i < KEYS; i++)
+        grader_blame("keys", "%s", keys[i]);
+}
+
 static void check_history(struct client *client) {
     const char *values[KEYS];
     transaction_read(client, keys, KEYS, values);
@@ -136,7 +154,8 @@ static void check_history(struct client *client) {
         history.lengths[key] = parse_list(client, values[key], history.lists[key]);
     if (!history_check(&history)) {
         if (committed_writers > 0) return;
-        grader_fail("", "Clients ran %zu transactions, and none that wrote was committed.",
+        grader_fail(FAILURE_NO_PROGRESS, "",
+                    "Clients ran %zu transactions, and none that wrote was committed.",
                     history.count);
     }
     struct buf story = BUF_INIT, film = BUF_INIT;
@@ -145,9 +164,11 @@ static void check_history(struct client *client) {
         &story, "In the trace, transactions have these numbers, and lists a to h are the keys");
     for (unsigned key = 0; key < KEYS; key++)
         buf_printf(&story, " %s", keys[key]);
-    trace_event("film", 0, "", mem_printf("%.*s", (int)film.len, (const char *)film.data));
+    buf_append_byte(&film, 0);
+    trace_event("film", 0, "", (const char *)film.data);
+    blame_cycle((const char *)film.data);
     grader_fail(
-        "",
+        FAILURE_BAD_HISTORY, "",
         "Clients read lists and appended to them, and their history is not serializable.\n%.*s.",
         (int)story.len, (const char *)story.data);
 }
@@ -229,6 +250,7 @@ static void read_accounts(struct client *client, const char *topic, const char *
     client->topic = topic;
     client->quiet = true;
     transaction_read(client, keys, KEYS, values);
+    trace_field("reads", "yes");
     trace_event("note", client->node, topic,
                 mem_printf("client %u, node %u: \"GET\" of each account in one transaction -> %s",
                            client->id, client->node, format_balances(values)));
@@ -243,17 +265,19 @@ static void check_plain_reads(struct client *client, const char *reply, const ch
     for (unsigned i = 0; i < KEYS; i++) {
         const char *request = mem_printf("GET %s", keys[i]);
         const char *value = client_retry(client, request);
-        if (reply_matches(value, mem_printf("VALUE %s", after[i])))
+        if (reply_matches(value, mem_printf("VALUE %s", after[i]))) {
             committed = true;
-        else if (committed)
-            grader_fail(client->topic,
+        } else if (committed) {
+            blame_accounts();
+            grader_fail(FAILURE_BAD_HISTORY, client->topic,
                         "Clients saw only a part of a transfer. Client %u sent %s and got %s, "
                         "although an earlier reply had shown that the transfer is committed.\n"
                         "The transfer wrote: %s",
                         client->id, grader_quote(request), grader_quote(value),
                         format_balances(after));
-        else
+        } else {
             client_check(client, request, value, "VALUE 100");
+        }
     }
 }
 
@@ -320,12 +344,13 @@ static void require_whole_transfer(struct client *reader) {
         if (!(values[i] = transaction_get(reader, keys[i]))) return;
         unchanged += strcmp(values[i], "100") == 0;
     }
-    if (transaction_expect(reader, "COMMIT", "OK") && unchanged > 0 && unchanged < KEYS)
-        grader_fail(reader->topic,
-                    "Clients saw only a part of a transfer after one of its messages had arrived "
-                    "late. All accounts held 100 before it, and client %u read %s in one "
-                    "transaction. A command that arrives twice must have the same outcome.",
-                    reader->id, format_balances(values));
+    if (!transaction_expect(reader, "COMMIT", "OK") || unchanged == 0 || unchanged == KEYS) return;
+    blame_accounts();
+    grader_fail(FAILURE_BAD_HISTORY, reader->topic,
+                "Clients saw only a part of a transfer after one of its messages had arrived "
+                "late. All accounts held 100 before it, and client %u read %s in one "
+                "transaction. A command that arrives twice must have the same outcome.",
+                reader->id, format_balances(values));
 }
 
 static struct trap held;
@@ -397,12 +422,14 @@ static uint64_t run_transfer(struct client *client, gateway_fault *fault, uint64
     read_accounts(client, topic, seen);
     const char *error = judge_transfer(reply, format_balances(before), format_balances(after),
                                        format_balances(seen));
-    if (error)
-        grader_fail(topic,
+    if (error) {
+        blame_accounts();
+        grader_fail(FAILURE_BAD_HISTORY, topic,
                     "%s. Client %u sent COMMIT to node %u and got %s.\nBefore the transfer:      "
                     "%s\nThe transfer wrote:       %s\nA later transaction read: %s",
                     error, client->id, gateway, grader_quote(reply), format_balances(before),
                     format_balances(after), format_balances(seen));
+    }
     write_all(client, "100");
     cluster_start(gateway);
     client_sleep(1000);
@@ -458,6 +485,8 @@ const struct scenario transaction_scenarios[] = {
      "the outcome of a transfer survives log compaction and a restart"},
     {"outcome-unknown", 9, 2, outcome_unknown,
      "nobody guesses the outcome of a transfer while a group is down"},
+    {"several-locks", 9, 4, scenario_several_locks,
+     "a reader sees all of an old transaction or none, while newer ones commit"},
     {"txn-faults", 9, 6, transaction_faults,
      "transactions stay serializable through partitions and restarts"},
     {"mixed-writes", 9, 2, scenario_mixed_writes,

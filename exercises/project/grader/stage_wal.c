@@ -94,11 +94,12 @@ static void verify_key(struct client *client, struct key *key) {
     if (!key->in_doubt)
         client_check(client, request, reply, key->acknowledged);
     else if (!reply_matches(reply, key->acknowledged) && !reply_matches(reply, key->in_doubt))
-        grader_fail(key->name,
-                    "Client %u sent %s and got %s, which is neither the acknowledged %s nor, byte "
-                    "for byte, the interrupted write's %s.",
-                    client->id, grader_quote(request), grader_quote(reply),
-                    grader_quote(key->acknowledged), grader_quote(key->in_doubt));
+        grader_fail_on_key(
+            FAILURE_WRONG_REPLY, key->name,
+            "Client %u sent %s and got %s, which is neither the acknowledged %s nor, byte "
+            "for byte, the interrupted write's %s.",
+            client->id, grader_quote(request), grader_quote(reply), grader_quote(key->acknowledged),
+            grader_quote(key->in_doubt));
     key->acknowledged = reply;
     key->in_doubt = NULL;
 }

@@ -37,8 +37,9 @@ const char *transaction_commit(struct client *client) {
 void transaction_back_off(struct client *client, uint64_t began_ms, const char *goal) {
     if (began_ms < cluster_changed_ms()) began_ms = cluster_changed_ms();
     if (cluster_now_ms() - began_ms > PROGRESS_TIMEOUT_MS)
-        grader_fail(client->topic, "Client %u tried for %d s to %s, and no attempt committed.",
-                    client->id, PROGRESS_TIMEOUT_MS / 1000, goal);
+        grader_fail(FAILURE_NO_PROGRESS, client->topic,
+                    "Client %u tried for %d s to %s, and no attempt committed.", client->id,
+                    PROGRESS_TIMEOUT_MS / 1000, goal);
     client_sleep(cluster_random(10, 500));
 }
 

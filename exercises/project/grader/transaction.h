@@ -35,6 +35,10 @@ typedef void gateway_fault(struct client *client);
 /* Runs transfers, and calls `fault` at a different point of each one's COMMIT. */
 void scenario_interrupt_commits(gateway_fault *fault);
 
+/* several_locks.c */
+
+void scenario_several_locks(void);
+
 /* stage_mixed.c */
 
 /* Starts workers that increment counters, both with plain requests and in transactions. */

@@ -46,14 +46,16 @@ static void read_key(struct client *client, struct key *key, bool retry) {
     key->ops[key->count++] = (struct key_op){false, number_of(reply), began, ++ticks};
     enum verdict verdict = linearizable(key->ops, key->count, SEARCH_STEPS_MAX);
     if (verdict == VERDICT_UNKNOWN)
-        grader_fail(key->name, "The checker could not decide the history of key %s.", key->name);
+        grader_fail_on_key(FAILURE_BAD_HISTORY, key->name,
+                           "The checker could not decide the history of key %s.", key->name);
     if (verdict == VERDICT_NO)
-        grader_fail(key->name,
-                    "Clients saw a history of key %s that is not linearizable. Client %u sent %s "
-                    "to node %u and got %s. The last value acknowledged before it asked was %s. "
-                    "No order of the requests on this key explains all replies.",
-                    key->name, client->id, grader_quote(request), client->node, grader_quote(reply),
-                    acknowledged ? acknowledged : "none");
+        grader_fail_on_key(
+            FAILURE_BAD_HISTORY, key->name,
+            "Clients saw a history of key %s that is not linearizable. Client %u sent %s "
+            "to node %u and got %s. The last value acknowledged before it asked was %s. "
+            "No order of the requests on this key explains all replies.",
+            key->name, client->id, grader_quote(request), client->node, grader_quote(reply),
+            acknowledged ? acknowledged : "none");
 }
 
 static void write_key(struct client *client, struct key *key) {
