@@ -42,6 +42,7 @@ challenge:
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files
 ## learn | make lab CH=09 | design a whole module: creates its file, and later grades it (without CH: the list)
 ## learn | make hunt CH=01 | write a test that finds a planted bug (AFRESH=1: plant another)
+## learn | make hunt STAGE=3 | repair a mystery bug in a copy of the project's reference (AFRESH=1: another)
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md

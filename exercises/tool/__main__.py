@@ -34,6 +34,9 @@ def main(arguments):
     if command == "hint" and "STAGE" in given:
         import project
         return project.main(*arguments)
+    if command == "hunt" and "STAGE" in given and "CH" not in given:
+        import project_hunt
+        return project_hunt.hunt(given)
     if command == "hint" and "CH" not in given:
         raise Trouble("name a step of the project (STAGE=1 STEP=2) or a challenge (NAME=group-commit)"
                       + ", or name a chapter and its lesson (CH=01 LESSON=2)" * bool(with_holes()))

@@ -20,7 +20,7 @@ COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapter
           f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
-              "DEBUGGING.md", "films/1-warmup.svg",
+              "DEBUGGING.md", "films/1-warmup.svg", "films/1-hunt.svg",
               "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
 # What pages say about the solutions. A longer passage is marked in its page.
 OMITTED = re.compile("|".join([
@@ -31,7 +31,8 @@ OMITTED = re.compile("|".join([
     r", or a third of that to type along with the walkthrough",
     r"\s(?:Each|Its) command plants [^.]*\.",
     r"\n    make .* MISTAKE=.*\n",
-    r"\| `make .*(?:MISTAKE=|project-take).*\n",
+    r"(?m:^(?:<!-- table: run|To step through).*MISTAKE=.*\n)",
+    r"\| `make .*(?:MISTAKE=|project-take|hunt STAGE).*\n",
     r"\s(?:If you have none,\s`make project-take|`SRC=reference` grades|This transcript runs the reference)[^.]*\.",
     r" SRC=reference DIR=\$\(mktemp -d\)",
     r"\n.*\]\(solution\.md\)\.\n"]))

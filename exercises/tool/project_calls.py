@@ -13,7 +13,7 @@ from project_labels import Sources
 from project_record import Blocks, Frame, Frames
 
 ROUTINE_SHARE = 0.95  # a line that runs for so many of all messages only dispatches them
-FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, CRASH_FRAMES, LINE_WIDTH = 16, 10, 3, 130
+FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, CRASH_FRAMES, LINE_WIDTH = 24, 10, 3, 130
 
 
 @dataclass(eq=False)
@@ -66,14 +66,14 @@ class Calls:
 
     def tree(self, paths: Sequence[Blocks], stopped_at: Frames = ()) -> list[Call]:
         """`stopped_at` is the call stack at which the last path ends, if that is within a block."""
-        calls: dict[str, Call] = {}
+        calls: dict[tuple[str, str], Call] = {}
         for start, site in dict.fromkeys(block for path in paths for block in path):
             if start in self.routine or start.function in self.sources.transport:
                 continue
-            call = calls.setdefault(start.function, Call(start.function))
+            call = calls.setdefault((start.path, start.function), Call(start.function))
             call.lines.update(self.sources.lines_of_block(start, stopped_at))
             if site and not call.site and site.function not in self.sources.transport:
-                caller = calls.setdefault(site.function, Call(site.function))
+                caller = calls.setdefault((site.path, site.function), Call(site.function))
                 if not call.contains({caller}):  # recursion
                     call.site = self.sources.start_of_statement(site)
                     caller.lines.add(call.site)
@@ -139,6 +139,8 @@ class Calls:
             for callee in call.callees:
                 if callee.site == line:
                     yield from self.describe_call(callee, unfolded, indent + ("      " if shown else "  "))
+        if 0 < len(shown) < len(call.lines):
+            yield f"{indent}      (the film has the {len(call.lines) - len(shown)} other lines that ran)"
 
     def describe(self, paths: Sequence[Blocks], room: int, stopped_at: Frames = ()) -> list[str]:
         """For the terminal: about `room` source lines. The other functions are only named."""
