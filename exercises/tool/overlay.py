@@ -193,6 +193,8 @@ class Overlay:
             return directory, own, True
         if self.checked and place == "lib/arena":  # only then does it mark where each allocation ends
             return directory, "lib/arena.c", True
+        if self.checked and self.more_flags and place == "lib/co":  # only then are leaks on coroutines found
+            return directory, "lib/co.c", True
         depends = read(word[:-2] + ".d").replace("\\\n", " ").split() if self.changed else []
         if not self.changed.intersection(depends):
             return None

@@ -44,10 +44,12 @@ MISTAKES = [Mistake(*fields) for fields in [
         while (engine_iterator_next(scan->it) && slice_has_prefix(engine_iterator_key(scan->it), buf_slice(&scan->prefix)));
         assign(&scan->target, buf_slice(&scan->prefix));""", 5, "moves per key"),
 
-    ("is unstable", "14", "a->source < b->source", "true", 1, "expected #1"),
+    ("is unstable", "14", "a->source < b->source", "true", 1, r"is #\d.*expected #\d"),
     ("leaks an arena", "14", "arena_deinit(&sorter->output_memory);", "", 1, r"never freed.*src/sql_sorter.c:\d+"),
+    ("leaks an array", "14", "mem_free(sorter->runs);", "", 2, r"never freed.*src/sql_sorter.c:\d+"),
+    ("returns too much at once", "14", "&& memory->used_bytes < limit_bytes", "", 2, "budget is 2 MB"),
     ("borrows from a tape", "14", "stored > 0 ? NULL : memory", "NULL", 2, "freed|other text"),
-    ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT", 2, "twice its budget"),
+    ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT", 2, "many runs.*53200"),
     ("ignores wanted", "14", "row_count / 2 > wanted", "row_count == 0", 3, "53200"),
     ("ignores a failed read", "14", "TRY(sql_tape_next(sorter->runs[run].tape, &batch, error));",
      "if (sql_tape_next(sorter->runs[run].tape, &batch, error)) batch = NULL;", 4, "temporary file fails"),

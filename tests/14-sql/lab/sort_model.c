@@ -13,6 +13,7 @@
 static const enum sql_type types[COLUMNS] = {SQL_INT8, SQL_TEXT, SQL_INT4, SQL_TEXT};
 static struct env *env;
 static const char *spill_dir;
+static uint64_t kept_bytes; /* by sorters that were reset and closed */
 
 static void run_body(void *arg) {
     void (**body)(void) = arg;
@@ -32,6 +33,11 @@ void on_coroutine(void (*body)(void)) {
     env_uv_settle(env);
     co_pool_free(pool);
     env_uv_free(env);
+    if (kept_bytes == 0) return;
+    note("sql_sorter_reset; the execution closes");
+    lab_check_leaks();
+    fail_msg("%ju bytes are still charged to the budget: an arena or a tape is not freed",
+             (uintmax_t)kept_bytes);
 }
 
 static enum status keep_going(void *arg) {
@@ -69,16 +75,11 @@ void sorting_free(struct sorting *s) {
     sql_spill_deinit(&s->exec.spill);
     sql_spill_space_deinit(&s->space);
     arena_deinit(&s->exec.arena);
-    uint64_t kept_bytes = s->memory.used_bytes;
-    budget_release(&s->memory, kept_bytes);
+    kept_bytes += s->memory.used_bytes;
+    budget_release(&s->memory, s->memory.used_bytes);
     budget_deinit(&s->memory);
     mem_free(s->rows);
     mem_free(s);
-    if (kept_bytes == 0) return;
-    note("sql_sorter_reset(sorter)");
-    lab_check_leaks();
-    fail_msg("%ju bytes are still charged to the budget: an arena or a tape is not freed",
-             (uintmax_t)kept_bytes);
 }
 
 static void set_row(struct sql_batch *batch, uint32_t at, struct row row, uint8_t *text) {

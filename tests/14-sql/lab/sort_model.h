@@ -29,14 +29,13 @@ struct sorting {
     size_t count, capacity;
 };
 
-/* Runs `body` on a coroutine, as the functions below require. */
+/* Runs `body` on a coroutine, as the functions below require. Fails if a sorter has leaked. */
 void on_coroutine(void (*body)(void));
 
 /* Ascending by a, with a spill space and without limits. Change that before sorting_start. */
 struct sorting *sorting_new(void);
 void sorting_start(struct sorting *s);
 void sorting_reset(struct sorting *s);
-/* Fails if the sorter keeps any memory. */
 void sorting_free(struct sorting *s);
 
 /* Adds one batch, and assigns the positions. With `sparse`, every other row is unselected, and a

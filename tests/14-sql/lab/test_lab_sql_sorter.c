@@ -388,7 +388,7 @@ static void measure(const char *what, struct input input, uint64_t wanted) {
     lab_measure_end();
     if (input.padding_bytes > 0)
         lab_cost("bytes written to tapes per row", (double)s->measure.spilled_bytes / input.rows,
-                 0);
+                 1000);
     sorting_free(s);
 }
 
