@@ -69,4 +69,5 @@ endif
 
 ## test | make fuzz | run each libFuzzer target for a minute; findings stay in build/fuzz/ (NAME=frame, SECONDS=600; SECONDS=0 only tries the corpus)
 .PHONY: fuzz
-fuzz: $(addprefix fuzz-,$(or $(NAME),$(FUZZERS)))
+# Other goals take a NAME too, and that of a mutant has colons.
+fuzz: $(addprefix fuzz-,$(or $(subst :,-,$(NAME)),$(FUZZERS)))

@@ -145,10 +145,10 @@ def run_step(chapter: Chapter, step: int, candidates: list[Mutation], count: int
 
 
 def candidates_of(chapter: Chapter, step: int, names: set[str]) -> list[Mutation]:
-    """The mutations of the step's holes; with `names`, only these mutants and those of these functions."""
+    """The mutations of the step's holes; with `names`, only those that one of them selects."""
     return [mutant for hole in chapter.holes if hole.step == step
             for mutant in mutations.of_function(chapter.reference(hole.file), hole.file, hole.function)
-            if not names or names & {mutant.name, mutant.function}]
+            if not names or names & mutant.selectors]
 
 
 def main(given: dict[str, str]) -> int:
@@ -159,7 +159,7 @@ def main(given: dict[str, str]) -> int:
     chapters = [Chapter(name) for name in ([given.get("CH")] if given.keys() & {"CH", "STEP"} else with_holes())]
     plan = {(chapter, step): candidates_of(chapter, step, names) for chapter in chapters
             for step in ([chapter.step(given["STEP"])] if "STEP" in given else chapter.steps)}
-    unknown = names - {name for found in plan.values() for mutant in found for name in (mutant.name, mutant.function)}
+    unknown = names - {name for found in plan.values() for mutant in found for name in mutant.selectors}
     if unknown:
         raise Trouble(f"NAME={min(unknown)}: no such mutant or hole in the selected steps")
     survivors = 0

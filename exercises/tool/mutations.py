@@ -13,6 +13,12 @@ DIAGNOSTIC = re.compile(r"\b(assert|log_(debug|info|warn|error))\([^;]*;|\(void\
 CONDITION = re.compile(r"(if|for|while|switch)\s*\(")
 PUNCTUATION = re.compile(r"[\s{};]+|(else|do)\b|(case\b[^:]*|\w+):")
 DECLARATION = re.compile(r"(?!(return|goto)\b)\w+(\s+\**\w|\s+\(\*)")
+VARIABLE = r"(?<![\w.>-])\**\w(\w|\.|->|\[[^][]*\])*"
+ARGUMENTS = r"\(([^()]|\([^()]*\))*\)"
+# Checks for NULL, zero or emptiness, by the value that they have when something is there.
+GUARDS = {"0": re.compile(rf"{VARIABLE}({ARGUMENTS})? == NULL|{VARIABLE} == 0\b|\w+_empty{ARGUMENTS}"),
+          "1": re.compile(rf"{VARIABLE}({ARGUMENTS})? != NULL|{VARIABLE} (>|!=) 0\b")}
+BARE_CONDITION = re.compile(r"(?:(?:if|while) \(|(?:&&|\|\|)\s+|!)(\w+)(?=[);]| &&| \|\|| \?)")
 SELECTOR = "CAIRN_MUTANT"
 PRELUDE = f"""#include <stdlib.h>
 #include <string.h>
@@ -35,6 +41,12 @@ class Mutation(NamedTuple):
     def name(self) -> str:
         return f"{self.file}:{self.function}:{self.number}"
 
+    @property
+    def selectors(self) -> set[str]:
+        """The words with which NAME= selects it."""
+        kind = ["guards"] if self.replacement in GUARDS else []
+        return {self.name, self.function, *kind}
+
     def describe(self, text: str) -> str:
         """The affected lines, with the change in brackets."""
         old = text[self.start:self.end]
@@ -56,8 +68,17 @@ def statements(code: str, start: int, end: int) -> Iterator[tuple[int, int]]:
             start = stop
 
 
+def guards_in(code: str, function: cfile.Function) -> list[tuple[int, int, str]]:
+    """The edits that remove a check for NULL, zero or emptiness. `if (!node)` is one if `node` is a local pointer."""
+    body = (code, function.body, function.end)
+    pointers = re.findall(r"\w \*+(\w+)", function.text)
+    edits = [(*match.span(), value) for value, pattern in GUARDS.items() for match in pattern.finditer(*body)]
+    edits += [(*match.span(1), "1") for match in BARE_CONDITION.finditer(*body) if match[1] in pointers]
+    return sorted(edits)
+
+
 def of_function(text: str, file: str, name: str) -> list[Mutation]:
-    """All mutations of a function, in source order. Some may not compile."""
+    """All mutations of a function, in source order, with the removed guards last. Some may not compile."""
     function = cfile.find(text, name, file)
     code = DIAGNOSTIC.sub(lambda match: " " * len(match[0]), cfile.blank_noise(text))
     edits = [(*match.span(), SWAPS[match[0]]) for match in OPERATOR.finditer(code, function.body, function.end)]
@@ -65,7 +86,8 @@ def of_function(text: str, file: str, name: str) -> list[Mutation]:
         final_return = re.match(r"return\b", code[start:end]) and code[end:function.end].strip() == "}"
         if not final_return and not DECLARATION.match(code, start):
             edits.append((start, end, ";"))
-    return [Mutation(file, name, number, *edit) for number, edit in enumerate(sorted(edits), 1)]
+    guards = guards_in(code, function)
+    return [Mutation(file, name, number, *edit) for number, edit in enumerate(sorted(edits) + guards, 1)]
 
 
 def shuffled(mutations: list[Mutation], seed: str) -> list[Mutation]:

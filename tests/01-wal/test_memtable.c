@@ -266,6 +266,30 @@ RANDOM_TEST("1.4", 1, ten_thousand_random_operations_agree_with_a_sorted_array) 
 }
 
 /* Stands on b while b and c go. */
+static struct memtable *shrinking_table;
+
+/* Plays a writer that removes z just when a reader compares with it. */
+static int compare_and_remove(struct slice a, struct slice b) {
+    struct memtable *table = shrinking_table;
+    if (table != NULL && (slice_equal(a, text("z")) || slice_equal(b, text("z")))) {
+        shrinking_table = NULL;
+        assert_true(memtable_remove(table, text("z")));
+    }
+    return slice_compare(a, b);
+}
+
+TEST("1.4", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_compared) {
+    for (uint64_t seed = 1; seed <= 50; seed++) { /* z must have several levels */
+        struct memtable *table = memtable_new(&(struct memtable_options){
+            .compare = compare_and_remove, .seed = seed, .flags = MEMTABLE_CONCURRENT});
+        put(table, "z", "1");
+        shrinking_table = table;
+        expect_nothing(table, "m", "while z was removed");
+        shrinking_table = NULL;
+        memtable_free(table);
+    }
+}
+
 TEST("1.4", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_forward) {
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     put(table, "a", "");

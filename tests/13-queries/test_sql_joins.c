@@ -160,6 +160,13 @@ TEST("2.3", 3, no_other_comparison_is_a_key) {
 TEST("2.3", 3, an_equality_with_a_constant_is_no_key) {
     expect_plan("select 1 from stone left join found on grams = 7", "(found loop stone)?",
                 "grams = 7 does not connect the tables, so it is no key");
+    expect_plan("select 1 from stone left join found on 7 = grams", "(found loop stone)?",
+                "7 = grams does not connect the tables, so it is no key");
+}
+
+TEST("2.3", 3, a_condition_without_an_operator_is_no_key) {
+    expect_plan("select 1 from stone left join found on grams = day or id = day",
+                "(found loop stone)?", "an OR is no equality, so it is no key");
 }
 
 TEST("2.3", 3, an_equality_with_both_tables_on_one_side_is_no_key) {
