@@ -14,6 +14,12 @@
 
 enum { ARENA_ALIGNMENT = alignof(max_align_t) };
 
+/* Unused bytes after each allocation, in which AddressSanitizer detects an overflow. The grader of
+ * the exercises sets it. */
+#ifndef ARENA_REDZONE_BYTES
+#define ARENA_REDZONE_BYTES 0
+#endif
+
 struct arena_block {
     struct arena_block *next;
     size_t capacity;
@@ -101,11 +107,12 @@ __attribute__((noinline)) static struct arena_block *add_block(struct arena *are
 void *arena_alloc(struct arena *arena, size_t size_bytes) {
     assert(size_bytes < SIZE_MAX / 4);
     size_t size = (size_bytes + ARENA_ALIGNMENT - 1) / ARENA_ALIGNMENT * ARENA_ALIGNMENT;
+    size_t stride = size + ARENA_REDZONE_BYTES;
     struct arena_block *block = arena->blocks;
-    if (block == NULL || block->capacity - block->used < size) block = add_block(arena, size);
+    if (block == NULL || block->capacity - block->used < stride) block = add_block(arena, stride);
     void *memory = block->data + block->used;
     MEM_ALLOW(memory, size_bytes);
-    block->used += size;
+    block->used += stride;
     arena->used_bytes += size;
     if (arena->budget_bytes > 0 && arena->used_bytes > arena->budget_bytes) {
         arena->over_budget = true;
