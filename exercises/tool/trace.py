@@ -1,20 +1,23 @@
 """Runs inside gdb, for `make debug TEST=name TRACE=1`: prints every call of the exercise's functions, with
-its arguments, what it answers, and the state that the first argument points to when it has changed.
+its arguments, what it answers, and the structs that its arguments point to when they have changed.
 
 The functions stand in $CAIRN_TRACE as file:function. A call that a test makes ten thousand times would bury
 what matters, so the first calls are printed as they happen, then the last ones when the test has ended.
 """
 import collections
 import os
+import re
 import signal
 import threading
 
 import gdb
 
 FIRST, LAST, CALLS_MAX = 150, 60, 3000
-LOOP_S = 20
-WIDTH = 150
-BYTES_SHOWN = 32
+LOOP_CPU_S, WAIT_S = 10, 120
+WIDTH = 200
+BYTES_SHOWN, ITEMS_SHOWN = 32, 4
+BYTE_STRINGS = ("slice", "buf", "ProtobufCBinaryData")
+SQL_ARRAYS = {"INT": "integers", "FLOAT": "floats", "BOOL": "booleans", "TEXT": "texts"}
 
 state = {"printed": 0, "calls": 0, "seen": {}}
 kept = collections.deque(maxlen=LAST)
@@ -47,12 +50,12 @@ def shown(value):
     """A value as a person says it: slices as text, an enum by its name, a pointer by its address."""
     try:
         kind = value.type.strip_typedefs()
-        if kind.code == gdb.TYPE_CODE_STRUCT and kind.tag in ("slice", "buf"):
+        if kind.code == gdb.TYPE_CODE_STRUCT and kind.tag in BYTE_STRINGS:
             return bytes_of(value)
-        if kind.code == gdb.TYPE_CODE_PTR and kind.target().strip_typedefs().tag in ("slice", "buf") and int(value):
+        if kind.code == gdb.TYPE_CODE_PTR and kind.target().strip_typedefs().tag in BYTE_STRINGS and int(value):
             return bytes_of(value.dereference())
         if kind.code == gdb.TYPE_CODE_ENUM:
-            return str(value).replace("STATUS_", "")
+            return re.sub(r"^STATUS_|^CAIRN__\w+__", "", str(value))
         return short(value.format_string(max_depth=1, max_elements=8, symbols=False, repeat_threshold=4))
     except (gdb.error, gdb.MemoryError):
         return "?"
@@ -69,53 +72,91 @@ def whole(frame):
     return block
 
 
-def first_struct(frame):
-    """The struct that the first argument points to, as (type, address)."""
-    for symbol in whole(frame):
-        if symbol.is_argument:
-            value = symbol.value(frame)
-            kind = value.type.strip_typedefs()
-            if kind.code != gdb.TYPE_CODE_PTR or int(value) == 0:
-                return None
-            target = kind.target().unqualified().strip_typedefs()
-            known = target.code == gdb.TYPE_CODE_STRUCT and target.fields() and target.tag not in ("slice", "buf")
-            return (target, int(value)) if known else None
-    return None
+def listed(count, item):
+    items = [item(i) for i in range(min(int(count), ITEMS_SHOWN))]
+    more = [f"... {count} in all"] if count > ITEMS_SHOWN else []
+    return "[" + ", ".join(items + more) + "]"
 
 
-def show_state(struct, indent):
-    """Its numbers, in one line, if they are others than the last time."""
-    if not struct:
-        return
-    kind, address = struct
-    try:
-        value = gdb.Value(address).cast(kind.pointer()).dereference()
-        fields = [f"{field.name}={value[field.name].format_string(symbols=False)}" for field in kind.fields()
-                  if field.name and field.type.strip_typedefs().code in SCALARS]
-    except gdb.error:
-        return
-    text = short(" ".join(fields))
-    if fields and state["seen"].get(address) != text:
-        state["seen"][address] = text
-        say(f"{indent}     {kind.tag}: {text}")
+def cell_of(column, row):
+    row = 0 if column["constant"] else row
+    if column["may_be_null"] and column["nulls"][row]:
+        return "NULL"
+    array = next((array for word, array in SQL_ARRAYS.items() if re.search(rf"_{word}\d*$", str(column["type"]))), None)
+    return shown(column[array][row]) if array else str(column["type"])
+
+
+def row_of(batch, position):
+    selected = batch["selection"]["rows"]
+    row = selected[position] if selected else position
+    return listed(batch["column_count"], lambda column: cell_of(batch["columns"][column], row))
+
+
+def pointee(value):
+    while value.type.strip_typedefs().code == gdb.TYPE_CODE_PTR:
+        value = value.dereference()
+    return value
+
+
+def contents(value):
+    """A struct's numbers, keys and lists. False flags, empty strings and empty lists are left out."""
+    kind = value.type.strip_typedefs()
+    if kind.code != gdb.TYPE_CODE_STRUCT or kind.tag in BYTE_STRINGS:
+        return shown(value)
+    if kind.tag == "sql_batch":
+        return listed(value["selection"]["count"], lambda position: row_of(value, position))
+    lists, fields = {}, {}
+    for name in filter(None, kind.keys()):
+        member = kind[name].type.strip_typedefs()
+        count = "count" if name == "parts" else f"n_{name}"
+        if count in kind.keys():
+            lists[name] = listed(value[count], lambda i: "{" + contents(pointee(value[name][i])) + "}")
+        elif (member.code in SCALARS or member.tag in BYTE_STRINGS) and not name.startswith("n_") and name != "payload":
+            fields[name] = shown(value[name])
+    omitted = ["false", '""', "[]"]
+    if str(kind.tag).startswith("Cairn__"):  # in a protobuf message, 0 is also false or absent
+        omitted.append("0")
+    return " ".join(f"{name}={text}" for name, text in {**lists, **fields}.items() if text not in omitted)
+
+
+def pointers_of(frame):
+    """The pointer arguments by name, copied so that they outlive the frame."""
+    values = {symbol.name: symbol.value(frame) for symbol in whole(frame) if symbol.is_argument and symbol.name != "error"}
+    return {name: gdb.Value(int(value)).cast(value.type) for name, value in values.items()
+            if value.type.strip_typedefs().code == gdb.TYPE_CODE_PTR}
+
+
+def show_state(pointers, indent, returned):
+    """A line for each struct that has changed since it was last shown. An output is not valid before the return."""
+    for name, pointer in pointers.items():
+        is_output = name == "out" or pointer.type.strip_typedefs().target().code == gdb.TYPE_CODE_PTR
+        try:
+            value = pointee(pointer)
+            tag = value.type.strip_typedefs().tag
+            text = short(contents(value)) if tag and tag not in BYTE_STRINGS and (returned or not is_output) else ""
+        except gdb.error:  # NULL, or not initialized
+            continue
+        if text and (is_output or state["seen"].get((tag, int(pointer))) != text):
+            state["seen"][tag, int(pointer)] = text
+            say(f"{indent}     {'*' + name if is_output else tag}: {text}")
 
 
 class Answer(gdb.FinishBreakpoint):
     def __init__(self, frame, name, depth):
         super().__init__(frame, internal=True)
         self.silent, self.name, self.depth = True, name, depth
-        self.struct = first_struct(frame)
+        self.pointers = pointers_of(frame)
 
     def stop(self):
         indent = "  " * self.depth
         answer = f" = {shown(self.return_value)}" if self.return_value is not None else ""
         say(f"{indent}<- {self.name}{answer}")
-        show_state(self.struct, indent)
+        show_state(self.pointers, indent, returned=True)
         return False
 
 
-def stop_a_loop():
-    """A test that does not end is interrupted; where it is then says most."""
+def interrupt():
+    """A test that waits for ever is interrupted; where it is then says most."""
     pid = gdb.selected_inferior().pid
     if pid:
         os.kill(pid, signal.SIGINT)
@@ -141,7 +182,7 @@ class Call(gdb.Breakpoint):
         indent = "  " * depth
         arguments = ", ".join(f"{symbol.name}={shown(symbol.value(frame))}" for symbol in whole(frame) if symbol.is_argument)
         say(f"{indent}-> {frame.name()}({short(arguments)})")
-        show_state(first_struct(frame), indent)
+        show_state(pointers_of(frame), indent, returned=False)
         try:
             Answer(frame, frame.name(), depth)
         except ValueError:
@@ -161,7 +202,9 @@ for one in SPECS:
         CALLS.append(Call(one))
     except (gdb.error, RuntimeError):
         pass  # this suite does not hold it
-watch = threading.Timer(LOOP_S, stop_a_loop)
+# SIGXCPU stops an endless loop. Unlike a timer, it does not depend on how busy the machine is.
+gdb.execute(f"""set exec-wrapper sh -c 'ulimit -S -t {LOOP_CPU_S}; exec "$@"' sh""")
+watch = threading.Timer(WAIT_S, interrupt)
 watch.daemon = True
 watch.start()
 gdb.execute("run")
