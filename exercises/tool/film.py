@@ -24,6 +24,7 @@ A history of transactions is another kind of film, with a page of its own: see c
 
 The page makes no request; its template, film.html, holds style and script.
 """
+import copy
 import html
 import json
 import math
@@ -32,6 +33,7 @@ import re
 import shutil
 import subprocess
 
+import cfile
 import cycle
 import grading
 from chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
@@ -41,6 +43,9 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 COLUMN, LANE, LEFT, TOP, RADIUS = 78, 74, 66, 40, 12
 SEEDS, LIMIT_MS = 20000, 60000
 EVENTS_MAX = 20  # so many can be followed
+LATER_SEARCHES, LATER_SEEDS = 2, 4000  # a mistake may do harm only under the faults of a later lesson
+REPLAY_LIMIT_MS, REPLAY_EVENTS_MAX = 10000, 90
+RECORDED = ("04", "05", "11")  # chapters whose fixtures use tests/harness/event_log.h
 TIMELINE_STEP = 7  # of Raft: in its histories anything may happen but a change of members
 WORD_MAX = 16  # letters beside a dot
 LETTER, WORD_GAP = 7.3, 10  # words are set in a monospace font, so that their width is known
@@ -341,22 +346,69 @@ def shoot(chapter, program, folder, steps, seed=1, **environment):
     return min(films, key=lambda film: len(film.events), default=None)
 
 
-def of_failure(chapter, red, sources):
-    """The lines that name the page, if these files break a promise in some history. Steps that are not written yet
-    tell nothing, and those before the first red one are not searched again."""
-    suite = suite_of(chapter)
-    written = min([test.todo.step for test in red if test.todo], default=max(chapter.steps) + 1)
-    steps = [step for step in chapter.steps if min(test.step for test in red) <= step < written]
-    if not suite or not any(test.step in steps for test in red):
+def completed(chapter, step, sources):
+    """The learner's files, with the reference's functions for later steps and for those that are not written yet."""
+    texts = {name: read(path) for name, path in sources.items()}
+    for hole in chapter.holes:
+        function = cfile.functions(texts.get(hole.file, "")).get(hole.function)
+        if function and (hole.step > step or 'TODO("' in function.text):
+            texts[hole.file] = cfile.splice(texts[hole.file], hole.function, chapter.solution(hole), hole.file)
+    paths = {name: f"{WORK}/film/{chapter.name}/src/{name}" for name in texts}
+    for name, text in texts.items():
+        write(paths[name], text)
+    return paths
+
+
+def search(shown, red, sources):
+    """A short history in which the learner's code, up to the step of this test, violates a safety property; or None."""
+    chapter, suite = shown.chapter, suite_of(shown.chapter)
+    if not suite:
+        return None
+    later = sorted({test.step for test in grading.tests_of(chapter, suites=[suite]) if test.step > shown.step})
+    own = [shown.step, *(test.step for test in red if test.suite == suite and not test.todo)]
+    try:
+        files = completed(chapter, shown.step, sources)
+        program = Overlay(f"film/{chapter.name}", {chapter.name: files}, "plain").link(f"tests/{suite}")
+    except (Trouble, cfile.NotFound):  # the learner has changed a helper that the reference's functions need
+        program = Overlay(f"film/{chapter.name}", {chapter.name: sources}, "plain").link(f"tests/{suite}")
+    folder = f"{WORK}/films/{chapter.name}"
+    return (shoot(chapter, program, folder, own, shown.seed, CAIRN_SEEDS=str(SEEDS))
+            or shoot(chapter, program, folder, later[:LATER_SEARCHES], shown.seed, CAIRN_SEEDS=str(LATER_SEEDS)))
+
+
+def replay(test):
+    """The last events of a red test, if its fixture records any and it fails again; or None."""
+    path = os.path.abspath(f"{WORK}/films/{test.chapter.name}.events")
+    write(path, "")
+    again = copy.copy(test)
+    again.passed, again.output = test.run_once(test.program, REPLAY_LIMIT_MS * grading.slowdown(), CAIRN_EVENTS=path)
+    again.remove_kept()
+    lines = read(path).splitlines()
+    if again.verdict != test.verdict or len(lines) < 2:
+        return None
+    events = [json.loads(line) for line in lines[1:][-REPLAY_EVENTS_MAX:]]
+    failure = {"kind": "end", "says": "the test fails: " + "; ".join(again.what_happened()[:2]), "nodes": events[-1]["nodes"]}
+    return Film(test.name, [*events, failure], {
+        "lanes": json.loads(lines[0]), "broken": "TEST", "opens": "last", "says": f'the failing run of "{test.title}"',
+        "promise": f"These are its last {len(events)} events. Repeated messages are shown once."})
+
+
+def of_failure(shown, red, sources):
+    """The lines that name the page with a film about the test that is shown, or about another red test of its step."""
+    chapter = shown.chapter
+    failed = [test for test in dict.fromkeys([shown, *red])
+              if test.step == shown.step and not (test.todo or test.hung or "LeakSanitizer" in test.output)]
+    if shown not in failed:
         return []
-    program = Overlay(f"film/{chapter.name}", {chapter.name: sources}, "plain").link(f"tests/{suite}")
-    film = shoot(chapter, program, f"{WORK}/films/{chapter.name}", steps, red[0].seed, CAIRN_SEEDS=str(SEEDS))
+    film = search(shown, red, sources)
+    if not film and chapter.number in RECORDED:
+        one_of_each_suite = {test.suite: test for test in reversed(failed)}.values()
+        film = next(filter(None, map(replay, sorted(one_of_each_suite, key=failed.index))), None)
     if not film:
         return []
-    lesson = chapter.lesson(int(film.name))
-    invariants = [("Invariants", chapter.path("raft.h"))] if isinstance(film, Film) else []
+    invariants = [("Invariants", chapter.path("raft.h"))] if chapter.number == "04" else []
     path = save(film, f"{WORK}/films/{chapter.name}.html",
-                [("Read", lesson), *invariants, ("A hint", f"make hint CH={chapter.number} STEP={film.name}")])
+                [("Read", chapter.lesson(shown.step)), *invariants, ("A hint", f"make hint CH={chapter.number} LESSON={shown.step}")])
     return ["", f"a film of it, {film.size}: {film.end['says']}", f"  open  {path}"]
 
 

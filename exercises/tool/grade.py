@@ -63,6 +63,8 @@ def pick(tests, name, step):
 
 def missing(step, red):
     """What of the step is not written yet, or which lower one it waits for."""
+    if skipped := sum(test.skipped for test in red):
+        return f"{skipped} not run after a hang"
     lower = red and grading.unwritten_before(red[0].chapter, step, red)
     if lower:
         them = "it" if len(lower) == 1 else "them"
@@ -78,6 +80,11 @@ def report_step(step, tests):
           flush=True)
 
 
+def report_hang(test):
+    lines = [f"{test.chapter.in_words(test.step)}  hangs: {test.title}", *grading.stacks(test.printed, "it was in:")]
+    print("  " + "\n    ".join(lines), flush=True)
+
+
 def run_by_step(tests):
     """Says how a step went as soon as its last test has ended."""
     left = {step: [test for test in tests if test.step == step] for step in {test.step for test in tests}}
@@ -88,7 +95,7 @@ def run_by_step(tests):
         if pending[test.step] == 0:
             report_step(test.step, left[test.step])
 
-    grading.run_all(tests, done=done, keep=len(tests) == 1)
+    grading.run_all(tests, done=done, keep=len(tests) == 1, on_hang=report_hang if len(tests) > 1 else None)
     return [test for test in tests if not test.passed]
 
 
@@ -105,7 +112,8 @@ def breadth(test):
     narrow = ["test_" + hole.file.removesuffix(".c") for hole in test.chapter.holes if hole.step == test.step]
     suite = os.path.basename(test.suite)
     needed = test.order[1] if len(test.order) > 1 else len(test.chapter.holes)
-    return place(test), test.hung, test.random, test.random and not test.input, needed, narrow.index(suite) if suite in narrow else len(narrow)
+    file_order = narrow.index(suite) if suite in narrow else len(narrow)
+    return test.skipped, place(test), test.hung, test.random, test.random and not test.input, needed, file_order
 
 
 def plainest(red):
@@ -115,6 +123,7 @@ def plainest(red):
 
 def show_red(red):
     """One of them in full, the others by name."""
+    red = [test for test in red if not test.skipped]
     first, chapter = plainest(red), red[0].chapter
     print("\n" + "\n".join(grading.explain(first)))
     others = [test for test in red if test.step == first.step and test is not first]
@@ -143,11 +152,15 @@ def grade(chapter, given):
     if not name and files == learner.fingerprint(chapter):
         learner.mark_passed(chapter, sorted({test.step for test in tests} - {test.step for test in red}),
                             sorted({test.step for test in tests}))
-    if red:
-        show_red(red)
-        for line in film.of_failure(chapter, red, learner.sources_of(chapter)):
+    wanted = chapter.steps if name or step else learner.steps_to_solve(chapter)
+    begun = {test.step for test in red if not test.todo}
+    explained = [test for test in red if test.step in wanted or test.step in begun]  # not an untouched optional lesson
+    if explained:
+        show_red(explained)
+        sys.stdout.flush()  # the search for a film takes a while
+        for line in film.of_failure(plainest(explained), explained, learner.sources_of(chapter)):
             print(line)
-    elif given.get("STACK"):
+    elif given.get("STACK") and not red:
         return stacked(chapter, name, step, seeds)
     elif not name:
         print("\n" + learner.what_next(chapter))
@@ -173,7 +186,7 @@ def stacked(chapter, name, step, seeds):
     if not red:
         return 0
     show_red(red)
-    names = {test.name for test in red}
+    names = {test.name for test in red if not test.skipped}
     suspects = []
     for lower in own:
         alone = [test for test in red_on([lower]) if test.name in names]
@@ -208,7 +221,7 @@ def debug(chapter, given):
 
 
 NOISE = re.compile(r"\[(Thread debugging|New Thread|Thread 0x|Inferior|Detaching|=====|  (FAILED|PASSED)| RUN )|Using host lib"
-                   r"|\s*\d+ FAILED TEST|Reading symbols|\d+ passed, |$")
+                   r"|\s*\d+ FAILED TEST|Reading symbols|Function \S+ not defined|No source file named|\d+ passed, |$")
 
 
 def trace(command):

@@ -66,6 +66,7 @@ class Test:
         self.order = [int(part) for part in step.split(".")]  # "2.3": the third function of step 2
         self.step, self.invariant = self.order[0], int(invariant)
         self.passed, self.output = False, ""
+        self.skipped = False  # because others hung
         self.environment = {}
         self.seeds, self.seed = [1], 1  # those to run it with, and that of its last run
 
@@ -154,6 +155,11 @@ class Test:
     def hung(self):
         return not self.passed and "did not end" in self.verdict
 
+    @property
+    def loops(self):
+        """It hung inside the learner's code, and not while it waited for something."""
+        return self.hung and any(is_learners(frame) for frame in map(FRAME.match, self.printed) if frame)
+
     # ---- what it said ----------------------------------------------------------------------------
 
     @property
@@ -173,7 +179,7 @@ class Test:
     def printed(self):
         lines = [line[6:] if line.startswith(" " * 6) else line for line in STACK_WARNING.sub("", self.output).splitlines()[2:]]
         lines = [re.sub(r"^(\[ *(ERROR|LINE) *\] -+ ?)*(ERROR: (?!\w+Sanitizer))?", "", line).replace(ROOT + "/", "") for line in lines]
-        drop = ("again: ", "0 passed", "Test failed", "TODO ", "[       OK ]", "input: ")
+        drop = ("again: ", "0 passed", "Test failed", "TODO ", "[       OK ]", "input: ", "invariant: ")
         return [line for line in lines if line.strip() and not line.startswith(drop)]
 
     @property
@@ -184,9 +190,18 @@ class Test:
 
     @property
     def violated(self):
-        """The number of the invariant: a test of several names the one that failed."""
-        match = re.match(r"FAIL lesson \S+ \(invariant (\d+)\)", self.output)
-        return int(match[1]) if match else self.invariant
+        """The number of the invariant that the failed assertion checks, or 0. The test's own number counts only
+        for an assertion in the body of a directed test, and not for a call that merely had to succeed."""
+        if self.verdict != "an assertion failed":
+            return 0
+        if named := re.search(r"^ {6}invariant: (\d+)$", self.output, re.M):
+            return int(named[1])
+        path, first_line = self.place.split(":")
+        failed = re.search(rf"{re.escape(path)}:(\d+): error: Failure!", self.output)
+        if self.random or not failed or int(failed[1]) < int(first_line):
+            return 0
+        assertion = read(path).splitlines()[int(failed[1]) - 1]
+        return 0 if re.search(r"assert_ok\(|assert_status\(STATUS_OK", assertion) else self.invariant
 
     def briefly(self, lines):
         """The first ones, and the last before the assertion: what follows it had waited in a buffer."""
@@ -199,6 +214,8 @@ class Test:
         """Lines for a person: what went wrong, with expected and actual, and where."""
         if self.todo:
             return [f"{self.todo.function} is not written yet: {self.todo.task}"]
+        if self.skipped:
+            return [self.verdict]
         if self.hung:
             return [f"{self.verdict} (the reference takes {self.reference_ms() / 1000:.3f} s)",
                     *stacks(self.printed, "it was in:")]
@@ -219,6 +236,7 @@ FRAME = re.compile(r"^\s*#\d+ 0x[0-9a-f]+ in (\S+) (?:\S*?/)??((?:lib|chapters|e
 KNOWN = {
     "heap-use-after-free": "memory is used after it was freed",
     "heap-buffer-overflow": "memory is used beyond the end of a block",
+    "use-after-poison": "memory is used outside an allocation of an arena, or after the arena was reset",
     "stack-buffer-overflow": "memory is used beyond the end of a local array",
     "global-buffer-overflow": "memory is used beyond the end of a global array",
     "attempting double-free": "a block is freed twice",
@@ -230,11 +248,17 @@ KNOWN = {
 }
 
 
+def is_learners(frame):
+    return frame[2].startswith(("exercises/", "build/exercise/"))
+
+
 def frames(lines, most=5):
-    """The innermost frames, and the first one in the learner's files however deep it lies."""
+    """The innermost frames, and below them each further place in the learner's files: the first may be a given helper."""
     found = [match for match in map(FRAME.match, lines) if match and "tests/harness/" not in match[2]]
-    own = next((match for match in found if match[2].startswith(("exercises/", "build/exercise/"))), None)
-    kept = found[:most] + ([own] if own in found[most:] else [])
+    kept = found[:most]
+    for frame in filter(is_learners, found[most:]):
+        if all(frame[2] != other[2] for other in kept):
+            kept.append(frame)
     return [f"  {'the test' if match[1].startswith('test_') else match[1]:<28} {match[2]}" for match in kept]
 
 
@@ -280,7 +304,7 @@ def sanitizer_report(lines):
                 head = f"a {kind[1].lower()} of {kind[2]} bytes in:" if kind else \
                     re.sub(r" by thread T\d+.*", " in:", headline) if " by thread " in headline else "in:"
                 said += [head, *stack]
-        return said[:24]
+        return said
     if "LeakSanitizer" in text:
         total = re.search(r"SUMMARY: \w+Sanitizer: (.*)", text)
         said = ["memory is never freed" + (f": {spoken(total[1])}" if total else "")]
@@ -316,20 +340,27 @@ def tests_of(chapter, programs=None, suites=None):
     return sorted(tests, key=lambda test: (test.step, test.random, test.order))
 
 
-def run_all(tests, stop_at_red=False, workers=None, done=None, keep=False):
+def run_all(tests, stop_at_red=False, workers=None, done=None, keep=False, on_hang=None):
     """Runs them and calls done(test) in their order; with stop_at_red no other is started after one
-    has failed."""
-    state = {"red": False, "hung": 0}
+    has failed. on_hang(test) is for somebody who waits: it is called at once for the first test that hangs, and an
+    endless loop then skips the rest of its step."""
+    state = {"red": False}
+    hung = []
 
     def one(test):
         if stop_at_red and state["red"]:
             return
-        if state["hung"] >= HUNG_MAX:
-            test.output = f"\n{test.place}: not run, since {HUNG_MAX} others did not end"
+        step_loops = on_hang and any(other.step == test.step and other.loops for other in hung)
+        if step_loops or len(hung) >= HUNG_MAX:
+            test.skipped = True
+            test.output = f"\n{test.place}: not run, since other tests did not end"
             return
         test.run(keep)
         state["red"] |= not test.passed
-        state["hung"] += test.hung
+        if test.hung:
+            hung.append(test)
+            if on_hang and hung[0] is test:
+                on_hang(test)
 
     with ThreadPoolExecutor(max_workers=workers or CORES) as pool:
         for test, _ in zip(tests, pool.map(one, tests)):
@@ -347,10 +378,9 @@ def header_of(test):
     return found[0] if found else None
 
 
-def invariant_of(test):
-    """The sentence that the test shows: from the module's header, where it has that number, or else from the
+def invariant_of(test, number):
+    """The text of an invariant: from the module's header, where it has that number, or else from the
     lesson's list. A lesson may be about several modules, a suite is about one."""
-    number = test.violated
     if not number:
         return None
     header = header_of(test)
@@ -385,10 +415,11 @@ def explain(test):
     if lower:
         lines += labelled("to go on", [*(f"write {chapter.in_words(step)} ({chapter.lesson(step)})," for step in lower),
                                        f"or take the reference's: {chapter.skip_command(lower)}"])
-    promise = invariant_of(test)
+    promise = invariant_of(test, test.violated)
     if promise:
         lines += labelled(f"invariant {test.violated}", textwrap.wrap(promise, COLUMNS - LABEL))
-    lines += labelled("the test", [test.place])
+    names_topic = test.invariant and not promise and test.verdict == "an assertion failed"
+    lines += labelled("the test", [f"{test.place}, written for invariant {test.invariant}" if names_topic else test.place])
     seed = f" SEED={test.seed}" if test.seed != 1 else ""
     lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.label}{seed}"])
     lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.label}{seed}"])

@@ -14,7 +14,9 @@ static struct error error;
 static void hello(struct guestbook *book, struct slice name, unsigned expected) {
     char printed[200];
     uint64_t visits = UNTOUCHED;
+    size_t count = guestbook_count(book);
     enum status status = guestbook_greet(book, name, &visits, &error);
+    if (expected > 1 && guestbook_count(book) > count) harness_blame(1);
     slice_print(name, printed, sizeof(printed));
     if (status != STATUS_OK)
         fail_msg("visit %u of %s was refused: %s, %s", expected, printed, status_name(status),
@@ -28,6 +30,8 @@ static void expect_refusal(struct guestbook *book, struct slice name, enum statu
                            const char *who) {
     uint64_t visits = UNTOUCHED;
     enum status status = guestbook_greet(book, name, &visits, &error);
+    if (status == STATUS_OK && expected == STATUS_BUSY) harness_blame(4);
+    if (status == expected && visits != UNTOUCHED) harness_blame(3);
     if (status == STATUS_OK)
         fail_msg("%s was greeted, and should be refused with %s", who, status_name(expected));
     else if (status != expected)
@@ -84,6 +88,7 @@ TEST("1", 2, the_book_keeps_a_copy_of_a_name) {
     char line[8] = "granite";
     hello(book, slice_of(line, 7), 1);
     memcpy(line, "basalt!", 7); /* the next line is read into the same memory */
+    harness_blame(2);
     expect_book(book, "granite 1");
     guestbook_free(book);
 }

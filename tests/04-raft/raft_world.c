@@ -6,6 +6,7 @@
 
 #include "harness.h"
 #include "mem.h"
+#include "raft_events.h"
 
 static bool chance(struct world *world, unsigned thousandths) {
     return prng_below(&world->prng, 1000) < thousandths;
@@ -83,6 +84,7 @@ static enum status step(struct world *world, struct node *node, struct raft_even
     event.vouched_ns = node->heard_ns[raft_status(node->raft).leader];
     enum status status = raft_step(node->raft, &event, &node->update);
     node->touched = true;
+    if (event_log_is_on()) record_raft_status(node->id, raft_status(node->raft));
     world_check_step(world, node);
     return status;
 }
@@ -100,6 +102,7 @@ static void send(struct world *world, struct node *node, const struct raft_messa
     unsigned copies = cut || chance(world, world->options.drop) ? 0
                       : chance(world, world->options.duplicate) ? 2
                                                                 : 1;
+    if (copies == 0) record_raft_message(1, message, true);
     for (unsigned i = 0; i < copies; i++) {
         struct happening happening = {.kind = DELIVER, .node = message->to, .message = *message};
         happening.at_ns =
@@ -464,6 +467,7 @@ static void happen(struct world *world, struct happening *happening) {
         happening->node > 0 &&
         (!node->up || (happening->kind != DELIVER && happening->incarnation != node->incarnation));
     if (happening->kind == WAKE && happening->at_ns != node->wake_ns) stale = true;
+    if (happening->kind == DELIVER) record_raft_message(1, &happening->message, stale);
     if (!stale) {
         switch (happening->kind) {
         case DELIVER:
@@ -528,6 +532,8 @@ void world_start(struct world *world, uint64_t id) {
     node->incarnation++;
     node->applied = node->told_commit = node->flushed;
     node->seen = raft_status(node->raft);
+    event_log_local(id, "starts");
+    record_raft_status(id, node->seen);
     node->wake_ns = 0;
     node->writes_tail = &node->writes;
     raft_update_init(&node->update);
@@ -538,6 +544,7 @@ void world_start(struct world *world, uint64_t id) {
 void world_crash(struct world *world, uint64_t id) {
     struct node *node = &world->nodes[id];
     if (!node->up) return;
+    record_power_loss(id);
     bool reached = true;
     while (node->writes) {
         struct write *write = take_write(node);
@@ -561,6 +568,7 @@ void world_crash(struct world *world, uint64_t id) {
 
 struct world *world_new(const struct world_options *options) {
     struct world *world = MEM_NEW(struct world);
+    event_log_begin("node", options->nodes, NULL);
     world->options = *options;
     world->now_ns = 1000 * MS;
     world->leaders = mem_zalloc(MAX_TERMS * sizeof(*world->leaders));
@@ -585,6 +593,7 @@ struct world *world_new(const struct world_options *options) {
 }
 
 void world_free(struct world *world) {
+    event_log_end();
     for (uint64_t id = 1; id <= world->options.nodes; id++) {
         world_crash(world, id);
         mem_free(world->nodes[id].log.entries);
@@ -638,8 +647,8 @@ void world_check_progress(struct world *world) {
             everywhere = everywhere && world_has_caught_up(world, &world->nodes[id], index);
         if (everywhere) return;
     }
-    world_violation(world, "all nodes apply what was proposed after the faults ended", __FILE__,
-                    __LINE__);
+    world_violation(world, "a node never applies what was proposed after the faults ended",
+                    __FILE__, __LINE__);
 }
 
 bool world_propose(struct world *world, uint64_t id, uint32_t count) {

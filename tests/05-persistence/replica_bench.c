@@ -4,6 +4,7 @@
 #include "env_fault.h"
 #include "env_uv.h"
 #include "harness.h"
+#include "raft_events.h"
 #include "replica_check.h"
 #include "replica_internal.h"
 
@@ -56,13 +57,20 @@ void bench_open_faulty(struct replica_bench *bench, struct replica_set_options o
 void bench_crash(struct replica_bench *bench) {
     struct replica_set_options options = bench->set->options;
     close_parts(bench);
+    record_power_loss(1);
     env_fault_power_loss(bench->env, LOSE_ALL_UNSYNCED);
     env_fault_clear(bench->env);
     open_parts(bench, options);
 }
 
+void record_replica(const struct replica_set *set) {
+    if (event_log_is_on() && set->replicas != NULL && set->replicas->next == NULL)
+        record_raft_status(set->options.node_id, replica_raft_status(set->replicas));
+}
+
 void expect_invariants(const struct replica_set *set) {
     struct error error;
+    record_replica(set);
     for (const struct replica *replica = set->replicas; replica != NULL; replica = replica->next)
         if (replica_check_invariants(replica, &error) != STATUS_OK)
             fail_msg("Node %d, group %d: %s.", (int)set->options.node_id, (int)replica->group,

@@ -30,6 +30,8 @@ struct replica *bench_group(struct replica_bench *bench, uint64_t group, size_t 
 /* Opens one that the log store has. */
 struct replica *bench_replica(struct replica_bench *bench, const struct replica_options *options);
 
+/* Records the state of a node with one group, for a film (event_log.h). */
+void record_replica(const struct replica_set *set);
 /* Fails the test if a replica of a node that is running breaks an invariant (replica_check.h). */
 void expect_invariants(const struct replica_set *set);
 

@@ -6,6 +6,7 @@
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
+#include "raft_events.h"
 #include "replica_bench.h"
 
 enum { GROUP = 1 };
@@ -53,6 +54,8 @@ static struct cluster_message *enqueue(struct cluster_node *from, uint64_t to, s
 }
 
 static bool send_message(void *self, uint64_t to, struct slice data) {
+    const struct cluster_node *node = self;
+    if (node->up) record_replica(node->set);
     enqueue(self, to, data);
     return true;
 }
@@ -74,9 +77,11 @@ static void deliver_one(struct replica_cluster *cluster, struct cluster_message 
     bool reaches = from->up && to->up && !from->cut && !to->cut;
     struct slice data = slice_of(message->data, message->len);
     if (!message->chunk) {
+        record_encoded_message(data, !reaches);
         if (reaches) replica_set_receive(to->set, message->from, data);
         return;
     }
+    event_log_message(message->from, message->to, "snapshot chunks", !reaches);
     enum status status = STATUS_UNAVAILABLE;
     uint64_t next;
     struct error error;
@@ -138,6 +143,8 @@ void cluster_node_up(struct replica_cluster *cluster, uint64_t id) {
     if (log_store_group(node->log, GROUP)->standing == GROUP_LIVE)
         assert_ok(replica_open(node->set, &replica, &node->replica, &error), &error);
     node->up = true;
+    event_log_local(id, "starts");
+    record_replica(node->set);
 }
 
 static void close_node(struct cluster_node *node) {
@@ -162,6 +169,7 @@ void cluster_node_down(struct replica_cluster *cluster, uint64_t id) {
     struct cluster_node *node = &cluster->nodes[id];
     drop_messages(cluster);
     close_node(node);
+    record_power_loss(id);
     env_fault_power_loss(node->env, LOSE_ALL_UNSYNCED);
 }
 
@@ -177,6 +185,7 @@ void replica_cluster_start(struct replica_cluster *cluster, size_t count) {
     struct log log;
     log_init_stderr(&log, LOG_WARN);
     cluster->machine = env_uv_new(&log);
+    event_log_begin("node", count, "client");
     cluster->count = count;
     cluster->messages_tail = &cluster->messages;
     env_timer_init(&cluster->deliver, deliver_all, cluster);
@@ -266,8 +275,13 @@ static enum status write_once(struct replica_cluster *cluster, const struct writ
     struct write write = {
         .proposal = {.payload = write_batch_encoded(batch), .done = on_write_done}};
     write.proposal.arg = &write;
+    char text[EVENT_TEXT_BYTES];
+    snprintf(text, sizeof(text), "write %zu", ++cluster->writes);
+    event_log_message(cluster->count + 1, leader->id, text, false);
     replicator->ops->propose(replicator, &write.proposal);
     replica_cluster_until(cluster, write_done, &write, "a proposal's end");
+    snprintf(text, sizeof(text), "write %zu: %s", cluster->writes, status_name(write.status));
+    event_log_message(leader->id, cluster->count + 1, text, false);
     return write.status;
 }
 

@@ -43,6 +43,7 @@ struct replica_cluster {
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id */
     struct cluster_message *messages, **messages_tail;
     struct env_timer deliver;
+    size_t writes; /* proposed so far */
     uint64_t flush_log_bytes;
     uint64_t keep_log_bytes;
     uint64_t sleep_after_ns;

@@ -7,6 +7,7 @@
 #include "engine_impl.h"
 #include "mem.h"
 #include "property.h"
+#include "raft_events.h"
 #include "replica_bench.h"
 #include "replica_internal.h"
 
@@ -49,6 +50,7 @@ static bool on_send(void *self, uint64_t to, struct slice bytes) {
     (void)self, (void)to;
     arena_init(&arena, RAFT_WIRE_MEMORY_BYTES);
     assert_status(STATUS_OK, raft_wire_decode(bytes, &arena, &wire));
+    record_raft_message(wire.group, &wire.message, false);
     if (node.sent_count < ARRAY_LEN(node.sent))
         node.sent[node.sent_count++] = (struct reply){wire.group, wire.message.match_index};
     arena_deinit(&arena);
@@ -79,6 +81,7 @@ static enum status apply(void *self, const struct applied_entry *entry, struct w
 static void applied(void *self, uint64_t index) {
     const struct group *group = self;
     uint64_t applied_index_in_engine, applied_term_in_engine;
+    event_log_local(1, "applies entries");
     node.turn_entries = node.turn_is_full = 0;
     assert_status(STATUS_OK, replica_read_applied(group->replica, false, &applied_index_in_engine,
                                                   &applied_term_in_engine, NULL));
@@ -97,6 +100,7 @@ static const struct state_machine_ops machine = {
 static void open_node(void) {
     static const struct raft_transport_ops transport = {.send = on_send};
     memset(&node, 0, sizeof(node));
+    event_log_begin("node", 2, NULL);
     harness_memory_tmpdir();
     bench_open_faulty(&node.bench, (struct replica_set_options){.transport = &transport,
                                                                 .flush_log_bytes = 16,
@@ -151,6 +155,7 @@ static void receive(struct group *group, const struct raft_entry *entry) {
     struct slice payload = payload_of(group->last + 1, entry ? entry->size_bytes : 0);
     struct buf bytes = BUF_INIT;
     raft_wire_encode(group->id, &message, entry, &payload, &bytes);
+    record_raft_message(group->id, &message, false);
     replica_set_receive(node.bench.set, 2, buf_slice(&bytes));
     buf_deinit(&bytes);
     if (entry) group->terms[++group->last - group->start] = entry->term;
@@ -166,6 +171,7 @@ static void receive_entries(struct group *group, size_t count, uint32_t size_byt
     for (size_t i = 0; i < count; i++)
         receive(group, &entry);
     replica_turn_raft(node.bench.set);
+    record_replica(node.bench.set);
 }
 
 /* ---- what waits for a sync ------------------------------------------------------------------ */
@@ -179,7 +185,9 @@ struct completion {
 static void report_sync(uint64_t synced) {
     note("replica_on_synced(set, %" PRIu64 ")", synced);
     node.sent_count = 0;
+    event_log_local(1, "completes a sync");
     replica_on_synced(node.bench.set, synced);
+    record_replica(node.bench.set);
 }
 
 /* Gives a completion the position and the number of messages that the lesson shows. */

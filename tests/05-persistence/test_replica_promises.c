@@ -4,6 +4,7 @@
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
+#include "raft_events.h"
 #include "raft_log.pb-c.h"
 #include "raft_wire.h"
 #include "replica_bench.h"
@@ -17,7 +18,7 @@ struct witness {
     struct replica_bench bench;
     enum raft_message_type awaited;
     struct raft_message seen; /* the latest one of that type that does not refuse */
-    bool was_durable;         /* all of the log was, when it left */
+    bool was_durable;         /* all of the log was, when its first copy left */
     uint64_t count;
     uint64_t applied_index;
 };
@@ -29,10 +30,14 @@ static bool on_send(void *self, uint64_t to, struct slice bytes) {
     (void)to;
     arena_init(&arena, RAFT_WIRE_MEMORY_BYTES);
     assert_status(STATUS_OK, raft_wire_decode(bytes, &arena, &wire));
+    record_replica(witness->bench.set);
+    bool is_durable = log_store_synced(witness->bench.log) == log_store_end(witness->bench.log);
+    if (!is_durable) event_log_local(1, "has unsynced records");
+    record_raft_message(wire.group, &wire.message, false);
     if (wire.message.type == witness->awaited && !wire.message.reject) {
+        if (witness->count == 0 || wire.message.match_index != witness->seen.match_index)
+            witness->was_durable = is_durable;
         witness->seen = wire.message;
-        witness->was_durable =
-            log_store_synced(witness->bench.log) == log_store_end(witness->bench.log);
         witness->count++;
     }
     arena_deinit(&arena);
@@ -56,6 +61,7 @@ static const struct state_machine_ops machine_ops = {
     .apply = apply, .applied = applied, .on_leader = on_leader};
 
 static void witness_open(struct witness *witness, size_t groups) {
+    event_log_begin("node", 3, NULL);
     bench_open_faulty(&witness->bench,
                       (struct replica_set_options){.transport = &transport_ops,
                                                    .transport_arg = witness,
@@ -71,6 +77,7 @@ static void receive(struct witness *witness, uint64_t group, struct raft_message
     message.to = 1;
     raft_wire_encode(group, &message, message.entries, message.entry_count > 0 ? &payload : NULL,
                      &bytes);
+    record_raft_message(group, &message, false);
     replica_set_receive(witness->bench.set, 2, buf_slice(&bytes));
     buf_deinit(&bytes);
 }

@@ -1,6 +1,7 @@
 /* random_txns.c - see random_txns.h. */
 #include "random_txns.h"
 
+#include "event_log.h"
 #include "history_verdict.h"
 #include "mem.h"
 #include "node_borders.h"
@@ -226,6 +227,7 @@ static void run_nemesis(void *arg) {
         for (uint64_t i = prng_below(&world->prng, 4); i > 0; i--)
             assert_status(STATUS_OK, co_yield());
         if (world->plan->faults) {
+            event_log_local(range->id, "loses its leader");
             solo_replicator_depose(range->solo, prng_below(&world->prng, 2) == 0);
             assert_status(STATUS_OK, co_yield());
             solo_replicator_lead(range->solo);

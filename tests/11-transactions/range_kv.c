@@ -1,10 +1,14 @@
 /* range_kv.c - finds a call's range among the node's, and plays the network. */
 #include "range_kv.h"
 
+#include <stdio.h>
+
+#include "event_log.h"
 #include "mem.h"
 #include "prng.h"
 #include "range_routes.h"
 #include "retry.h"
+#include "txn.pb-c.h"
 
 #define PAUSE_NS NS_PER_MS
 
@@ -19,7 +23,52 @@ struct range_kv {
     enum message_fate (*judge)(void *arg, uint32_t command, size_t range);
     void *judge_arg;
     struct sent *paused;
+    size_t gateway_lane, calls;
 };
+
+/* ---- events for a film ---------------------------------------------------------------------- */
+
+static const char *command_label(uint32_t command) {
+    switch (command) {
+    case TXN_COMMIT:
+        return "COMMIT";
+    case TXN_PREPARE:
+        return "PREPARE";
+    case TXN_PROBE:
+        return "PROBE";
+    case TXN_DECIDE:
+        return "DECIDE";
+    default:
+        return NULL;
+    }
+}
+
+/* Records a request of the commit protocol, or with `result` its reply. */
+static void record_call(const struct range_kv *self, const struct kv_call *call, size_t number,
+                        const char *result, bool lost) {
+    const char *label = command_label(call->command);
+    if (!event_log_is_on() || label == NULL) return;
+    uint64_t range = node_range_of(self->node, call->key)->id;
+    if (range >= self->gateway_lane) return; /* made by a split */
+    char text[EVENT_TEXT_BYTES];
+    if (result == NULL) {
+        snprintf(text, sizeof(text), "%s (call %zu)", label, number);
+        event_log_message(self->gateway_lane, range, text, lost);
+    } else {
+        snprintf(text, sizeof(text), "%s (call %zu)", result, number);
+        event_log_message(range, self->gateway_lane, text, lost);
+    }
+}
+
+static const char *result_label(uint32_t command, enum status status, struct slice bytes) {
+    if (status != STATUS_OK || command == TXN_DECIDE) return status_name(status);
+    Cairn__TxnCommitReply *reply = cairn__txn_commit_reply__unpack(NULL, bytes.len, bytes.data);
+    if (reply == NULL) return "malformed reply";
+    const ProtobufCEnumValue *outcome =
+        protobuf_c_enum_descriptor_get_value(&cairn__txn_outcome__descriptor, (int)reply->outcome);
+    cairn__txn_commit_reply__free_unpacked(reply, NULL);
+    return outcome != NULL ? outcome->name : "unknown outcome";
+}
 
 /* ---- borders -------------------------------------------------------------------------------- */
 
@@ -61,6 +110,7 @@ struct sent {
     struct kv_call call; /* to the range alone */
     struct range_kv *self;
     struct kv_call *from;
+    size_t number;
     uint64_t range;
     struct env_timer pause;
     struct sent *next, *prev; /* those that pause */
@@ -69,6 +119,9 @@ struct sent {
 static void answer(struct sent *sent, enum status status, struct slice reply,
                    const struct error *error) {
     struct kv_call *from = sent->from;
+    if (event_log_is_on() && command_label(from->command) != NULL)
+        record_call(sent->self, from, sent->number, result_label(from->command, status, reply),
+                    false);
     mem_free(sent);
     from->done(from, status, reply, error);
 }
@@ -120,9 +173,10 @@ static void sent_done(struct kv_call *call, enum status status, struct slice rep
         answer(sent, status, reply, error);
 }
 
-static void send(struct range_kv *self, struct kv_call *call) {
+static void send(struct range_kv *self, struct kv_call *call, size_t number) {
     struct sent *sent = MEM_NEW(struct sent);
     sent->self = self;
+    sent->number = number;
     sent->from = call;
     sent->call = *call;
     sent->call.done = sent_done;
@@ -174,9 +228,12 @@ static void start(struct kv *kv, struct kv_call *call) {
     struct node_range *range = find(self, call->key);
     enum message_fate fate =
         self->judge(self->judge_arg, call->command, (size_t)(range - self->node->ranges));
+    size_t number = ++self->calls;
+    record_call(self, call, number, NULL, fate == MESSAGE_IS_LOST);
+    if (fate == ANSWER_IS_LOST) record_call(self, call, number, "reply", true);
     if (fate == ANSWER_IS_LOST || fate == MESSAGE_COMES_TWICE) send_echo(range->kv, call);
     if (fate == MESSAGE_ARRIVES || fate == MESSAGE_COMES_TWICE) {
-        send(self, call);
+        send(self, call, number);
         return;
     }
     struct error error;
@@ -198,6 +255,7 @@ struct kv *range_kv_new(struct node *node, unsigned lost_percent) {
     struct range_kv *self = MEM_NEW(struct range_kv);
     self->kv.ops = &ops;
     self->node = node;
+    self->gateway_lane = node->range_count + 1;
     self->lost_percent = lost_percent;
     prng_seed(&self->prng, 1);
     range_kv_judge(&self->kv, draw_lots, self);

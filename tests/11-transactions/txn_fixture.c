@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "event_log.h"
 #include "harness.h"
 #include "leader_check.h"
 #include "mem.h"
@@ -102,6 +103,7 @@ void node_start(struct node *node, const struct node_options *options) {
     node->tickets =
         options->ticket_delay_max_ns > 0 ? &node->late.clock : ticket_local_new(node->env);
     set_borders(node, options->borders);
+    event_log_begin("range", node->range_count, "gateway or resolver");
     for (size_t i = 0; i < node->range_count; i++)
         open_range(node, &node->ranges[i]);
     node->kv = range_kv_new(node, options->lost_percent);

@@ -1,4 +1,4 @@
-"""The films in the lessons of part two. They are runs of the real code; only titles and remarks are written here.
+"""The films in the lessons of the chapters. They are runs of the real code; only titles and remarks are written here.
 
 tests/films/run checks that exercises/NN-name/films/ is current. With CAIRN_FILMS=all it records them there."""
 import json

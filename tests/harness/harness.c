@@ -433,6 +433,8 @@ static void explain_failure(const struct harness_test *test, const char *why, FI
     fprintf(stderr, "\n      %s:%d: %s\n", test->file, test->line, why);
     show_notes();
     show_output(output, stderr);
+    if (harness.report->invariant)
+        fprintf(stderr, "      invariant: %d\n", harness.report->invariant);
     if (harness.report->tmpdir[0]) fprintf(stderr, "      kept: %s\n", harness.report->tmpdir);
     fprintf(stderr, "      again: %s %s\n", program_from_here(), test->name);
 }

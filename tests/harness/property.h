@@ -63,9 +63,9 @@ struct slice draw_slice(size_t most, const char *alphabet);
 /* The bytes as a C string literal, abbreviated if long. Valid until the case ends. */
 const char *quoted(struct slice bytes);
 
-/* ---- checking; any other assertion works too, and reports the test's own invariant ---------- */
+/* ---- checking; any other assertion works too, but names no invariant ------------------------ */
 
-/* Fails with a message in printf's format. Invariant 0 stands for the test's own. */
+/* Fails with a message in printf's format. Invariant 0: it checks none. */
 #define assert_holds(invariant, condition, ...)                                                    \
     ((condition) ? (void)0 : property_fail((invariant), __FILE__, __LINE__, __VA_ARGS__))
 /* Compares integers or booleans, and prints the expression `actual` with both values. */
