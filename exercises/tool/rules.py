@@ -85,7 +85,7 @@ def programs_built_by(arguments):
     goals = [word for word in arguments.split() if "=" not in word and not word.startswith("-") and not word.isdigit()]
     chapter = "".join(re.findall(r"\bCH=(\S+)", arguments))
     known = {"all": ["build/"], "programs": ["build/0", "build/1", "build/cairn", "build/bench/"],
-             "run": [] if chapter else ["build/cairn"], "node": [f"build/{chapter}"], "test": [f"build/{chapter}", f"build/tests/{chapter}"],
+             "run": [f"build/{chapter or 'cairn'}"], "node": [f"build/{chapter}"], "test": [f"build/{chapter}", f"build/tests/{chapter}"],
              "grade": [f"build/tests/{chapter}"]}
     return [] if "MINE=" in arguments else [path for goal in goals or ["all"] for path in known.get(goal, [goal + " "])]
 

@@ -7,12 +7,13 @@ import textwrap
 from pathlib import Path
 
 from chapter import LEARNERS, Trouble
-from project_build import build_program, build_support, page_of, walkthrough_pages
+from project_build import build_program, build_support, page_of
 from project_explain import Case
 from project_grade import Failure, list_scenarios, run_scenario
 from project_report import add_replay
 
 PAGE, GIVEN = Path("exercises/warmup/README.md"), Path("exercises/warmup/given")
+FIRST_CHAPTER = Path("chapters/00-start/README.md")
 SOURCES = Path(LEARNERS, "warmup/src")
 DONE = SOURCES / ".cairn" / "done"  # for `make progress`
 SEEDS = list(range(1, 21))  # a power cut may spare an unsynced write
@@ -25,8 +26,7 @@ The store replied OK while the write was only in memory. In
 Then run `make warmup` again."""
 TORN = """\
 That line made your writes durable. The second test is meant to fail: the power
-failed during a write, and the parts that did not reach the disk read as zeros.
-You will solve that in stage 1, in a database of your own."""
+failed during a write, and the parts that did not reach the disk read as zeros."""
 
 
 def copy_missing_files() -> None:
@@ -61,7 +61,10 @@ def main() -> None:
     DONE.parent.mkdir(exist_ok=True)
     DONE.touch()
     print(TORN if run_test(program, "torn-write") else "Your store survives torn writes too.")
-    print(f"\nNext: step 1.1, {[*walkthrough_pages(1), page_of(1)][0]}")
+    if FIRST_CHAPTER.exists():
+        print(f"\nNext: read {FIRST_CHAPTER}")
+    else:  # the handout has only the project
+        print(f"\nNext: step 1.1, {page_of(1)}")
 
 
 if __name__ == "__main__":
