@@ -1,4 +1,5 @@
-/* wiring.c - the database after this chapter: three servers with a Raft log and an engine on disk. */
+/* wiring.c - the database after this chapter: three servers with a Raft log and an engine on
+ * disk. */
 #include "group_process.h"
 #include "kv_prompt.h"
 #include "launcher.h"

@@ -1,4 +1,5 @@
-/* query_commands.c - runs the lexer, the parser, the binder and the planner, and prints each result. */
+/* query_commands.c - runs the lexer, the parser, the binder and the planner, and prints each
+ * result. */
 #include "query_commands.h"
 
 #include <assert.h>

@@ -14,7 +14,8 @@ remote_prompt_handler sql_cluster_execute;
 /* The client, for group_process. Returns as remote_prompt_run does. */
 int sql_cluster_client(struct rpc_context *context, const char *addresses);
 
-/* Reads a descriptor into the arena; `schema` may be NULL. NOT_FOUND leaves `error` alone. Suspends. */
+/* Reads a descriptor into the arena; `schema` may be NULL. NOT_FOUND leaves `error` alone.
+ * Suspends. */
 enum status sql_cluster_read_table(struct txn *txn, const char *schema, const char *name,
                                    struct arena *arena, struct sql_table *table,
                                    struct sql_error *error) MUST_CHECK;
