@@ -365,7 +365,7 @@ clean:
 define MAIN_COMMANDS
 Follow the chapters
   make warmup                   the first five minutes: lose a write, fix it
-  make run CH=05                run the database so far (MINE=1: with your code)
+  make run CH=05                run the database so far (MINE=1: your code)
   make test CH=05               test this chapter's layer
   make start CH=05              write its core yourself: creates your files
   make grade CH=05 LESSON=2     grade lesson 05.2; without LESSON, the chapter
