@@ -87,7 +87,7 @@ def describe_survival(totals: collections.Counter[str]) -> str:
     nouns = {"crash": "power cut", "cut": "network partition", "fault": "other fault"}
     faults = [counted(totals[name], noun) for name, noun in nouns.items() if totals[name]]
     survived = f", and survived {', '.join(faults)}" if faults else ""
-    return f"In {counted(totals['run'], 'run')}, your program got {totals['send']:,} requests{survived}."
+    return f"In {counted(totals['run'], 'run')}, your program got at least {totals['send']:,} requests{survived}."
 
 
 def record_results(options: Options, known: list[Scenario], results: list[dict[str, Any]]) -> str:

@@ -97,20 +97,20 @@ class Calls:
         logarithms = [math.log10(self.counts[line]) for line in call.lines if line in self.counts]
         frequency = statistics.fmean(logarithms or [0])
         decides = any(self.sources.statement(line).startswith(("if", "for", "while")) for line in call.lines)
-        return frequency + depth / 5 + (0 if decides else 0.7) + (2 if call.function in self.framing else 0)
+        return frequency + min(depth, 3) / 5 + (0 if decides else 0.7) + (2 if call.function in self.framing else 0)
 
     def choose_unfolded(self, roots: list[Call], room: int, stopped_at: Frames) -> set[Call]:
-        """The handler, and as many others as there is room for. The innermost functions of a crash come first."""
+        """The handlers, and as many others as there is room for. The innermost functions of a crash come first."""
         stack = [frame.function for frame in stopped_at[:CRASH_FRAMES]]
         ranks: dict[Call, float] = {}
         for root in roots:
-            for depth, call in root.walk(0 if root is roots[0] else 1):
+            for depth, call in root.walk():
                 is_wiring = call.function == "node_start" and call.callees
                 if call.function in stack:
                     ranks[call] = stack.index(call.function) - len(stack)
                 elif call.lines - self.printed and not is_wiring and not self.sources.is_utility(call.function):
-                    ranks[call] = self.rank(call, depth)
-        unfolded = {root for root in roots[:1] if root in ranks and root.function not in self.framing}
+                    ranks[call] = self.rank(call, depth) + (0 if root is roots[0] else 0.5)
+        unfolded = {root for root in roots if root in ranks and root.function not in self.framing}
         for call in sorted(ranks, key=lambda each: ranks[each]):
             if room > 0 and call not in unfolded:
                 unfolded.add(call)

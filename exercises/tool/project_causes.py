@@ -13,8 +13,9 @@ from project_stalls import describe_finding, find_causes
 
 Sections = dict[str, list[str]]
 HANDLERS = ("receipt", "timer", "boot", "apply")
-ATTEMPTS, RETRIES_SHOWN, LAST_EVENTS_SHOWN, CAUSES_SHOWN, VERBS_SHOWN = 9, 24, 8, 4, 4
+ATTEMPTS, RETRIES_SHOWN, LAST_EVENTS_SHOWN, CAUSES_SHOWN, VERBS_SHOWN = 9, 13, 8, 4, 4
 MAIN_LINES, OTHER_LINES = 18, 11  # of source, in one call tree
+REQUESTS_LINES = 66  # in all the trees of requests and their entries
 
 
 def subject_of(handler: Event) -> Event:
@@ -64,7 +65,11 @@ def last_turn(inquiry: Investigation) -> Sections:
     lines = [numbered(each) for each in messages[-CAUSES_SHOWN:]]
     for handler in handlers:
         lines += describe_handler(inquiry, handler, OTHER_LINES if applied else MAIN_LINES, stack)
-    return {f"What led to it, and what node {node} ran in its last turn": lines}
+    sections = {f"What led to it, and what node {node} ran in its last turn": lines}
+    senders = [each for each in first.ancestors(CHAIN_SHOWN) if each.kind in HANDLERS and each.node == first.node]
+    if first.kind == "message" and senders:
+        sections[f"How node {first.node} came to send #{first.number}"] = describe_handler(inquiry, senders[-1], 1)
+    return sections
 
 
 def earlier_turns(inquiry: Investigation) -> Sections:
@@ -73,7 +78,8 @@ def earlier_turns(inquiry: Investigation) -> Sections:
         lines = []
         for handler in handlers_at(inquiry, moment.node, moment.us):
             if handler not in inquiry.described:
-                inquiry.selection.marks.setdefault(subject_of(handler), moment.text[0].upper() + moment.text[1:])
+                if handler.kind != "boot":  # which has a band in the film
+                    inquiry.selection.marks.setdefault(subject_of(handler), moment.text[0].upper() + moment.text[1:])
                 lines += describe_handler(inquiry, handler, OTHER_LINES if handler.kind == "apply" else MAIN_LINES)
         sections[f"At {moment.us // 1000 / 1000:.3f} s, {moment.text}"] = lines
     return sections
@@ -91,7 +97,7 @@ def last_requests(inquiry: Investigation) -> Sections:
     entries = {verb_of(each.text): each for each in applied}
     handlers = sorted(entries.values(), key=lambda each: each.order)[-VERBS_SHOWN:]
     handlers += sorted(requests.values(), key=lambda each: each.order)[-2:]
-    room = MAIN_LINES if len(handlers) <= 2 else OTHER_LINES
+    room = REQUESTS_LINES // max(2, len(handlers))
     lines = [line for handler in sorted(handlers, key=lambda each: each.order)
              for line in describe_handler(inquiry, handler, room)]
     return {"The code that ran for the last of these requests": lines}

@@ -244,6 +244,8 @@ class Run:
             return [] if key in self.consumed_first else self.receive(record, record.offset, record.offset + 1)
         if kind in "rc":
             causes = self.posted.pop(key, [])
+            if (last := self.coroutines.get(key)) and last.is_reply:
+                self.served.pop(key, None)
             if kind == "c" and causes and not self.coroutines.get(key):
                 self.coroutines[key] = causes[0]
             if kind == "r":

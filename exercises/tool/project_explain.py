@@ -69,7 +69,7 @@ def timed(line: Line, text: str) -> str:
 
 
 def verb_of(command: str) -> str:
-    return " ".join([word for word in re.findall(r"\b[A-Z]{2,}\b", command) if word != "ONCE"][:1])
+    return " ".join([word for word in re.findall(r"\b[A-Z]{2,}\b", command) if word != "ONCE"][:2])
 
 
 def describe_change(old: Line | None, state: Line) -> str | None:

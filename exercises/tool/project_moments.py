@@ -71,6 +71,10 @@ def moments_of_node(case: Case, node: int) -> list[Moment]:
     else:
         found = []
     since_us = found[0].us if found else (end.ms - RECENT_MS) * 1000
+    if not found and "entry" not in end.fields:  # a candidate or leader sets up its state when it takes that role
+        roles = [line for line in changes_of(case, "role", "term") if line.node == node and line.ms < end.ms]
+        found = last_of([line for line in roles[-1:] if line.fields["role"] != "follower"],
+                        "node {node} becomes {role} in term {term}")
     latest = last_snapshot(case, node)[-1:]
     if not case.is_recovering():
         latest = sorted(latest + last_restart(case, node))[-1:]

@@ -12,24 +12,20 @@ from project_causes import Sections, earlier_turns, last_requests, last_turn, lo
 from project_explain import Case, shrink
 from project_grade import Failure, Scenario, format_rounds, save_film
 from project_mistakes import HUNT_MARK, mistakes_of, mistakes_page_of, symptom_of
-from project_moments import last_snapshot
 from project_options import Options, film_command, source_argument, step_of
 from project_replay import Investigation, write_trace
 from project_trace import TRACE_BYTES_READ, Kind
 
 MISTAKES_MAX = 3  # a symptom that more mistakes share says too little
-STAGE_WITH_SNAPSHOTS = 4
 
 
 def mistake_lines(case: Case) -> list[str]:
-    """The mistakes that fail this test with this very sentence. In a hunt, they would give the answer away."""
+    """The mistakes that fail this test with this very reply. In a hunt, they would give the answer away."""
     stage, failure = case.scenario.stage, case.failure
     if (folder_of(case.program) / HUNT_MARK).exists():
         return []
     same = [each for each in mistakes_of(stage)
             if (each.test, each.kind, each.symptom) == (case.scenario.name, failure.kind, symptom_of(failure.message))]
-    if stage == STAGE_WITH_SNAPSHOTS and failure.node and not last_snapshot(case, failure.node):
-        same = [each for each in same if each.step == 1]  # the later steps are about snapshots
     if not 0 < len(same) <= MISTAKES_MAX:
         return []
     return [*(f"  {each.title} (step {stage}.{each.step})" for each in same), f"  see {mistakes_page_of(stage)}"]
@@ -45,11 +41,11 @@ ENTRIES = "Log entries that concern this failure", Case.entry_lines
 UNDONE = "What power cuts undid", Case.undone_lines
 LOGGED = "What the nodes last logged and reported", Case.node_lines
 STATES = "The nodes' last reports", Case.state_lines
-MISTAKES = "Common mistakes that fail this test in the same words (yours may be another)", mistake_lines
+MISTAKES = "Common mistakes that give this same reply (yours may be another)", mistake_lines
 LAYOUTS = {
     Kind.WRONG_REPLY: Layout([ENTRIES, UNDONE, LOGGED, MISTAKES], [lost_writes, last_requests, earlier_turns]),
     Kind.BAD_HISTORY: Layout([TRANSACTIONS, ENTRIES, UNDONE, LOGGED], [lost_writes, last_requests, earlier_turns]),
-    Kind.BROKEN_RULE: Layout([ENTRIES, UNDONE, LOGGED, STATES, MISTAKES], [lost_writes, last_turn, earlier_turns]),
+    Kind.BROKEN_RULE: Layout([ENTRIES, UNDONE, LOGGED, STATES], [lost_writes, last_turn, earlier_turns]),
     Kind.CRASH: Layout([UNDONE, LOGGED, STATES], [lost_writes, last_turn, earlier_turns]),
     Kind.NO_PROGRESS: Layout([LOGGED, STATES], [stall]),
     Kind.STORM: Layout([STATES], [stall]),

@@ -18,7 +18,7 @@ class Finding(NamedTuple):
     events: list[Event]
     unanswered: list[Event]  # those of them whose receivers did nothing
     answered: Sequence[Event] = ()  # others whose handlers are of interest
-    applied: Sequence[Event] = ()
+    handled: Sequence[Event] = ()  # entries and timers whose code is of interest
     story: Sequence[Event] = ()  # of a request: with its retries
 
 
@@ -96,9 +96,15 @@ def find_request(run: Run, attempts: list[Event], states: dict[int, Line]) -> Fi
     shown = without_repeats(story)
     applied = [each for each in shown if each.kind == "apply"]
     # If an entry was applied, replication works, and an acknowledgment without an answer is normal.
-    unanswered = unanswered_in([each for each in shown if not (applied and each.is_within_group)])
+    unanswered = unanswered_in([each for each in shown[1:] if not (applied and each.is_within_group)])
+    retries = [each for each in shown if each.repeats > 1 and not (applied and each.is_within_group)]
+    refusals = [each for each in retries if each.peer == story[0].peer]
+    timers = [each for each in retries if each.kind == "timer"]
+    gateway = states.get(story[0].peer)
+    is_turned_away = len(shown) == 2 and shown[1].is_reply and gateway and gateway.fields["role"] != "leader"
+    answered = [] if is_turned_away else refusals[-1:] or story[:1]
     return Finding("What became of the request, in the attempt that got furthest" + describe_routing(story, states),
-                   shown, unanswered, story[:1], applied[-ENDINGS:], story)
+                   shown, unanswered, answered, timers[-1:] + applied[-ENDINGS:], story)
 
 
 def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
@@ -113,7 +119,7 @@ def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
         shown = without_repeats(stories[len(stories) // 2])
         times = "once" if len(stories) == 1 else f"{len(stories)} times"
         yield Finding(f"A timer starts this {times}, on node{'s' * (',' in nodes)} {nodes}",
-                      shown, unanswered_in(shown))
+                      shown, unanswered_in(shown), handled=shown[:1])
 
 
 def find_causes(run: Run, attempts: list[Event], states: dict[int, Line], working: set[int]) -> list[Finding]:
@@ -138,10 +144,11 @@ def describe_finding(finding: Finding, calls: Calls) -> list[str]:
     lines = list(listing(finding.events, calls.sources))
     for message in dict.fromkeys([*finding.unanswered, *finding.answered]):
         if message.receipt:
-            tree = calls.describe([*message.receipt.ran, *message.receipt.continued], HANDLER_LINES)
+            room = 3 * HANDLER_LINES if message.is_request else HANDLER_LINES  # a request passes more layers
+            tree = calls.describe([*message.receipt.ran, *message.receipt.continued], room)
             silence = ", and sends nothing" if message in finding.unanswered else ""
             reader = name_of(message.peer).capitalize()
             lines += [f"    {reader} reads #{message.number}, {content_of(message)}{silence}:", *tree]
-    for event in finding.applied:
-        lines += [f"    Node {event.node} applies entry {event.entry}:", *calls.describe(event.ran, HANDLER_LINES)]
+    for event in finding.handled:
+        lines += [f"    Node {event.node} runs this for #{event.number}:", *calls.describe(event.ran, HANDLER_LINES)]
     return lines
