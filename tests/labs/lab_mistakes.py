@@ -31,9 +31,11 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("inherits any leader", "09", "&& tree->entry.range->id == successor->range->id", "", 3, "the leader of"),
     ("is unbalanced", "09", "prng_u64(&directory->prng)", "0", 4, "over the limit"),
     ("shifts an array", "09", "directory->count++;",
-     "static void *array[10002]; memmove(array + 1, array, directory->count++ * sizeof(void *) / 2);", 4, "over the limit"),
+     "static void *array[10002]; memmove(array + 1, array, directory->count++ * sizeof(void *) / 2);",
+     4, "over the limit"),
 
-    ("reads a neighbour", "10", "!slice_has_prefix(engine_iterator_key(points->it), prefix)", "false", 1, "mvcc_points_read.*expected"),
+    ("reads a neighbour", "10", "!slice_has_prefix(engine_iterator_key(points->it), prefix)", "false",
+     1, "mvcc_points_read.*expected"),
     ("drops the snapshot", "10", "reader->snapshot, .flags", "NULL, .flags", 2, "reader->snapshot"),
     ("takes its own timestamp for newer", "10", "timestamp > scan->options", "timestamp >= scan->options", 2, "newer"),
     ("returns the oldest version", "10", "return seek(scan, &scan->prefix, false);", "return true;", 3, "reverse"),
@@ -41,7 +43,8 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("holds the event loop", "10", "if (!reader->no_wait) scan", "scan", 4, "no_wait"),
     ("steps over every version", "10", "assign(&scan->target, buf_slice(&scan->prefix));",
      """do scan->moves++;
-        while (engine_iterator_next(scan->it) && slice_has_prefix(engine_iterator_key(scan->it), buf_slice(&scan->prefix)));
+        while (engine_iterator_next(scan->it) &&
+               slice_has_prefix(engine_iterator_key(scan->it), buf_slice(&scan->prefix)));
         assign(&scan->target, buf_slice(&scan->prefix));""", 5, "moves per key"),
 
     ("is unstable", "14", "a->source < b->source", "true", 1, r"is #\d.*expected #\d"),
@@ -49,10 +52,12 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("leaks an array", "14", "mem_free(sorter->runs);", "", 2, r"never freed.*src/sql_sorter.c:\d+"),
     ("returns too much at once", "14", "&& memory->used_bytes < limit_bytes", "", 2, "budget is 2 MB"),
     ("borrows from a tape", "14", "stored > 0 ? NULL : memory", "NULL", 2, "freed|other text"),
-    ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT", 2, "many runs.*53200"),
+    ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT",
+     2, "many runs.*53200"),
     ("ignores wanted", "14", "row_count / 2 > wanted", "row_count == 0", 3, "53200"),
     ("ignores a failed read", "14", "TRY(sql_tape_next(sorter->runs[run].tape, &batch, error));",
      "if (sql_tape_next(sorter->runs[run].tape, &batch, error)) batch = NULL;", 4, "temporary file fails"),
-    ("does not yield", "14", "return sql_exec_pause(sorter->node, 1, error);", "return STATUS_OK;", 4, "a million steps"),
+    ("does not yield", "14", "return sql_exec_pause(sorter->node, 1, error);", "return STATUS_OK;",
+     4, "a million steps"),
     ("merges the same rows again and again", "14", "sorter->runs[first].level + 1", "0", 5, "limit"),
 ]]
