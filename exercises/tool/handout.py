@@ -40,7 +40,7 @@ MISTAKE_EDITS = re.compile(r"^[-+@].*\n", re.M)
 LINK = re.compile(r"\[([^\[\]]+)\]\((?!\w+:)([^()\s#]+)[^()\s]*\)")
 README = f"""# Build a distributed database
 
-This is the project of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
+This is the Cairn course's project. You write a database in C, and a grader tests it with power cuts and partitions.
 Begin with [the first five minutes](exercises/warmup/README.md).
 Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 

@@ -10,7 +10,7 @@ import sys
 import textwrap
 from dataclasses import asdict
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 import project_film
 import project_run
@@ -211,7 +211,9 @@ def take(options: Options) -> int:
 def dispatch(command: str, options: Options) -> int:
     if command == "project" and {"AT", "REQUEST", "TIME"} & set(options):
         return project_film.run(options)
-    status = {"project": grade, "project-run": run, "project-take": take, "hint": hint}[command](options)
+    commands: dict[str, Callable[[Options], int]] = {"project": grade, "project-run": run, "project-take": take,
+                                                     "hint": hint}
+    status = commands[command](options)
     if command != "hint" and "STAGE" in options and (path := last_stage_file(options)):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(options["STAGE"])

@@ -264,8 +264,8 @@ EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", 
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
 EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
-# The grader limits the CPU time of a replay, which is no part of the simulation.
-EXEMPT["clock"] = ("exercises/project/grader/recorder.c",)
+# The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
+EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 
