@@ -7,7 +7,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "exercises" / "t
 course = importlib.import_module("course_map")
 
 COLUMNS = 6  # a row divides them among its one, two or three chapters
-COLUMN_POINTS = 38
+COLUMN_POINTS = 36
 LAYERS = [chapter for subject in course.SUBJECTS for chapter in subject.chapters if chapter != "00"]
 PICTURES = {f"stack-{chapter}": chapter for chapter in LAYERS}
 
@@ -34,5 +34,5 @@ def to_dot(current: str) -> str:
             rows.append(row(subject.name, layers, current))
     rows.append(row("Library", {"lib/": "disk, network, clock"}, current))
     return (f'digraph "The layers up to chapter {current}" {{\n    pad=0.03\n'
-            '    stack [shape=plain, style="", fontsize=10.5, label=<<TABLE BORDER="0" CELLBORDER="1" CELLSPACING="2" '
+            '    stack [shape=plain, style="", fontsize=11, label=<<TABLE BORDER="0" CELLBORDER="1" CELLSPACING="2" '
             f'CELLPADDING="1">{"".join(rows)}</TABLE>>]\n}}\n')
