@@ -117,19 +117,24 @@ class Calls:
                 room -= min(len(call.lines), FUNCTION_LINES_MAX)
         return unfolded
 
+    def names_in(self, call: Call) -> list[str]:
+        return [each.function for _, each in call.walk() if each.lines and not self.sources.is_utility(each.function)]
+
     def describe_call(self, call: Call, unfolded: set[Call], indent: str) -> Iterator[str]:
         if not call.contains(unfolded):
-            names = [each.function for _, each in call.walk()
-                     if each.lines and not self.sources.is_utility(each.function)]
+            names = self.names_in(call)
             if names and (len(names) > 1 or call.site not in self.printed):
                 yield from textwrap.wrap(f"({', '.join(names)})", LINE_WIDTH - 6, initial_indent=indent,
                                          subsequent_indent=f"{indent} ", break_long_words=False)
             return
-        names = [call.function]
-        while call not in unfolded and len(inner := [each for each in call.callees if each.contains(unfolded)]) == 1:
+        chain = [call.function]  # folded functions that call only the next one
+        while call not in unfolded:
+            inner = [each for each in call.callees if each.contains(unfolded) or self.names_in(each)]
+            if len(inner) != 1:
+                break
             call = inner[0]
-            names.append(call.function)
-        yield f"{indent}{' > '.join(names)}, in {min(call.lines).file}"
+            chain.append(call.function)
+        yield f"{indent}{' > '.join(chain)}, in {min(call.lines).file}"
         by_rarity = sorted(call.lines, key=lambda line: (self.counts[line], line))
         shown = by_rarity[:FUNCTION_LINES_MAX] if call in unfolded else []
         self.printed.update(shown)

@@ -163,11 +163,12 @@ class Investigation:
         return writes[-1:] + own[-REQUESTS_FOLLOWED:]
 
     def attempts(self) -> list[Exchange]:
-        """The requests on the topic of a stall that were not served, or else those that are still open."""
+        """The requests on the topic of a stall that were not served, or else those that are still open or were late."""
         own = [each for each in self.exchanges if self.case.topic in ("", self.trace[each.sent].topic)]
         failed = [each for each in own if each.ended and
                   (each.reply is None or each.reply.startswith(("UNAVAILABLE", "ABORTED")))]
-        return failed or [each for each in own if not each.ended] or own[-1:]
+        late = [each for each in own[-1:] if each.ended in self.case.requests[-1:]]
+        return failed or [each for each in own if not each.ended] or late
 
     def show_requests(self, replay: Replay) -> None:
         """Of a step that repeats, the first and the last remain."""
