@@ -91,6 +91,9 @@ TEST("1.2", 2, a_node_stops_at_any_moment_of_a_statement) {
     finish(&scene);
 }
 
+/* The harness reports a crash. */
+TEST("1.1", 0, stopping_a_null_node_does_not_crash) { cairn_node_stop(NULL); }
+
 TEST("1.1", 3, a_node_stops_before_it_has_met_the_others) {
     struct sim_cluster cluster;
     sim_cluster_prepare(&cluster, &(struct sim_options){.seed = 1}, NODES);
