@@ -304,7 +304,7 @@ headers: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 # With MINE the tool links what is to run, says whose functions run, and says how to call these again.
 ifeq ($(RUN_CH),00)
 run:
-	@echo "There is no database before chapter 01: try make run CH=01. This chapter's program is make node CH=00."
+	@echo "There is no database yet: try make run CH=01. This chapter's program is make node CH=00."
 else ifneq ($(RUN_NODE),)
 RUN_DIR = $(if $(and $(MINE),$(filter file,$(origin DIR))),data/$(if $(filter red,$(MINE)),red,mine)/run/$(RUN_CH),$(DIR))
 run: $(if $(MINE),,$(B)/$(RUN_NODE)/node)

@@ -59,7 +59,7 @@ class Database:
             more = os.read(self.process.stdout.fileno(), 65536) if ready else b""
             assert more, f"no reply to {line!r} after {output!r}"
             output += more
-        return output.decode().rpartition("Chapter 01:")[0].strip()
+        return output.decode().rpartition(f"Chapter {1:02}:")[0].strip()
 
     def judge(self, action: str, reply: str, pattern: str) -> str:
         self.transcript.append((action, reply))
