@@ -18,8 +18,12 @@ $(PROJECT_GOALS):
 ## learn | make film STAGE=6 REQUEST=COMMIT | follow one request through your nodes (TEST=, SEED=, TIME=, NAME=; AT=: debug an event)
 .PHONY: film
 BARE_GOALS += film
+ifneq ($(CH),)
+film: grade # which makes the film of a chapter's failure
+else
 film:
 	@$(TOOL)/project_film.py $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS MISTAKE REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+endif
 
 ## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)
 ## learn | make hint NAME=group-commit | show the next hint for a challenge
@@ -36,18 +40,20 @@ challenge:
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files
+## learn | make lab CH=09 | design a whole module: creates its file, and later grades it (without CH: the list)
 ## learn | make hunt CH=01 | write a test that finds a planted bug (AFRESH=1: plant another)
+## learn | make hunt STAGE=3 | repair a mystery bug in a copy of the project's reference (AFRESH=1: another)
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
 ## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
-EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam
+EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam lab
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
-## teach | make handout | export part one without its solutions (DIR=)
+## teach | make handout | export the project without its solutions (DIR=)
 ## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; CH=: chapters; POINTS=, WEIGHTS=, SEED=, DIR=)
 handout autograder:
 	@$(TOOL)/$(if $(filter handout,$@),handout,assignment).py $(foreach word,STAGE NAME CH POINTS WEIGHTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))

@@ -1,5 +1,5 @@
 """What `make start`, `grade`, `hint`, `solution`, `progress`, `reset`, `update`, `debug`, `mutants`, `mutate`,
-`new-chapter`, `lessons`, `timeline`, `hunt` and `exam` call: python3 exercises/tool COMMAND [CH=01] [LESSON=2] [TEST=name] [APPLY=1]."""
+`new-chapter`, `lessons`, `timeline`, `hunt`, `lab` and `exam` call: python3 exercises/tool COMMAND [CH=01] [LESSON=2] [TEST=name] [APPLY=1]."""
 import os
 import sys
 
@@ -34,6 +34,9 @@ def main(arguments):
     if command == "hint" and "STAGE" in given:
         import project
         return project.main(*arguments)
+    if command == "hunt" and "STAGE" in given and "CH" not in given:
+        import project_hunt
+        return project_hunt.hunt(given)
     if command == "hint" and "CH" not in given:
         raise Trouble("name a step of the project (STAGE=1 STEP=2) or a challenge (NAME=group-commit)"
                       + ", or name a chapter and its lesson (CH=01 LESSON=2)" * bool(with_holes()))
@@ -54,6 +57,9 @@ def main(arguments):
     if command == "timeline":
         film.timeline(given)
         return 0
+    if command == "lab":
+        import lab
+        return lab.main(given)
     if command == "exam" or command == "run" and given["MINE"] == "exam":
         import exam
         return exam.main(given) if command == "exam" else exam.cluster(given)

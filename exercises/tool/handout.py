@@ -1,4 +1,4 @@
-"""`make handout`: part one without its solutions. See exercises/TEACHING.md.
+"""`make handout`: the project without its solutions. See exercises/TEACHING.md.
 
 Files keep their paths, so the grader's messages and the links between pages hold in the handout too.
 """
@@ -11,8 +11,8 @@ import sys
 from pathlib import Path
 
 from chapter import BUILD, Trouble
-from project import Options
 from project_build import PROJECT
+from project_options import Options
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
@@ -20,18 +20,19 @@ COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapter
           f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
-              "DEBUGGING.md", "films/1-warmup.svg",
+              "DEBUGGING.md", "films/1-warmup.svg", "films/1-hunt.svg",
               "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
 # What pages say about the solutions. A longer passage is marked in its page.
 OMITTED = re.compile("|".join([
     r"(?s:<!-- not in the handout -->.*?<!-- end of omission -->\n*)",
     r"(?s:\n## For teachers\n.*)",
-    r"(?<=Next: step 1\.1), \S+",
+    r"\nNext: read chapters/\S+\n",
     r"\s\[Walkthrough\]\(\S+\)\.",
     r", or a third of that to type along with the walkthrough",
     r"\s(?:Each|Its) command plants [^.]*\.",
     r"\n    make .* MISTAKE=.*\n",
-    r"\| `make .*(?:MISTAKE=|project-take).*\n",
+    r"(?m:^(?:<!-- table: run|To step through).*MISTAKE=.*\n)",
+    r"\| `make .*(?:MISTAKE=|project-take|hunt STAGE).*\n",
     r"\s(?:If you have none,\s`make project-take|`SRC=reference` grades|This transcript runs the reference)[^.]*\.",
     r" SRC=reference DIR=\$\(mktemp -d\)",
     r"\n.*\]\(solution\.md\)\.\n"]))
@@ -39,7 +40,7 @@ MISTAKE_EDITS = re.compile(r"^[-+@].*\n", re.M)
 LINK = re.compile(r"\[([^\[\]]+)\]\((?!\w+:)([^()\s#]+)[^()\s]*\)")
 README = f"""# Build a distributed database
 
-This is part one of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
+This is the Cairn course's project. You write a database in C, and a grader tests it with power cuts and partitions.
 Begin with [the first five minutes](exercises/warmup/README.md).
 Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 
@@ -50,7 +51,7 @@ Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 
 You need GNU make 4.2 (on a Mac: `brew install make`, then type `gmake`). The first run installs a C compiler, Python,
 libuv, xxHash and protobuf-c if they are missing, which needs root or `sudo` on Linux. The chapters and lessons that
-the pages mention are in part two of the course. You can do every stage without them.
+the pages mention are in the full course. You can do every stage without them.
 """
 
 

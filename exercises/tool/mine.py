@@ -2,6 +2,8 @@
 
 What takes part has passed: a chapter of which all steps passed as its files lie there; of any other the
 functions of the steps that passed, with the reference's in the place of the rest. An edit to a step's code voids its pass.
+With MINE=red, every step that is written takes part, and the data goes to a directory of its own.
+A passed lab replaces the chapter's file of the same name.
 """
 import glob
 import os
@@ -16,6 +18,7 @@ import layout
 import learner
 import reachable
 from chapter import BUILD, WORK, Chapter, Trouble, read, source_of, with_holes, write
+from lab_files import LABS
 from overlay import Overlay, build, remembered
 
 ENGINES = ("mem", "lsm", "btree", "rocksdb")
@@ -24,14 +27,17 @@ ENGINES = ("mem", "lsm", "btree", "rocksdb")
 class Share:
     """What of one chapter is the learner's: files, and the words that say so."""
 
-    def __init__(self, chapter):
+    def __init__(self, chapter, red=False, replaced=()):
         self.chapter, self.files = chapter, {}
         steps = learner.passed_steps(chapter)
-        self.holes = [hole for hole in chapter.holes if hole.step in steps]
+        written = set(chapter.steps) - learner.unwritten_steps(chapter) if red else set()
+        self.red_steps = sorted(written - set(steps))
+        steps = sorted(steps + self.red_steps)
+        self.holes = [hole for hole in chapter.holes if hole.step in steps and hole.file not in replaced]
         if not steps:
             self.words = f"the reference's: {why_none(chapter)}; make grade CH={chapter.number}"
             return
-        self.files = learner.sources_of(chapter)
+        self.files = {name: path for name, path in learner.sources_of(chapter).items() if name not in replaced}
         rest = [step for step in chapter.steps if step not in steps]
         if rest:
             self.fill_in(rest)
@@ -42,6 +48,8 @@ class Share:
         """Names the holes that the program runs, and counts the others."""
         steps, rest, unused = self.steps, self.rest, len(self.holes) - len(running)
         own = " ".join(hole.function for hole in running) or "this cluster calls none of them"
+        if not self.holes:
+            own = "replaced by your lab"
         if running and unused:
             own += f" ({unused} more that this cluster does not call)"
         self.words = f"yours, {self.chapter.in_words(*steps) if rest else 'every lesson'}: {own}" + \
@@ -59,6 +67,17 @@ class Share:
                 write(self.files[name], text)
 
 
+class LabShare:
+    """The same for a lab, which is a whole file."""
+
+    def __init__(self, lab):
+        self.chapter, self.holes, self.red_steps = Chapter(lab.chapter), [], []
+        self.files = {lab.file: lab.path} if lab.has_passed() else {}
+        reason = "was edited since it was graded" if lab.groups_passed() and lab.was_edited() else "has not passed"
+        self.words = f"yours, lab {lab.number}: all of {lab.file}" if self.files else \
+            f"lab {lab.number} is left out, because your {lab.file} {reason}: make lab CH={lab.number}"
+
+
 def why_none(chapter):
     """Why no step of the chapter counts as passed."""
     if learner.edited_since(chapter):
@@ -66,10 +85,17 @@ def why_none(chapter):
     return "the lessons that you graded last were red" if learner.was_graded(chapter) else "no lesson of yours has passed"
 
 
-def shares(upto=None):
+def shares(upto=None, red=False, replaced=()):
     """Of every chapter that was begun, up to the one named."""
     begun = [Chapter(name) for name in with_holes() if upto is None or name <= upto]
-    return [Share(chapter) for chapter in begun if os.path.isdir(chapter.learner)]
+    return [Share(chapter, red, replaced) for chapter in begun if os.path.isdir(chapter.learner)]
+
+
+def shares_with_labs(upto=None, red=False):
+    """For programs that run. Labs play no part in the grades of lessons."""
+    labs = [LabShare(lab) for lab in LABS if os.path.exists(lab.path) and (upto is None or lab.chapter <= upto)]
+    lessons = shares(upto, red, [name for lab in labs for name in lab.files])
+    return sorted(lessons + labs, key=lambda share: share.chapter.name)
 
 
 def described(share):
@@ -79,15 +105,22 @@ def described(share):
 def banner(taken, more):
     lines = [line for share in taken for line in described(share)]
     lines.append("everything else: the reference's")
+    lines += [f"warning: {share.chapter.in_words(*share.red_steps)} did not pass, so the node may crash or lose data"
+              for share in taken if share.red_steps]
     print("\n".join("  " + line for line in lines + more), file=sys.stderr)
 
 
 def some(taken):
-    sources = {share.chapter.name: share.files for share in taken if share.files}
+    sources = {}
+    for share in taken:
+        if share.files:
+            sources.setdefault(share.chapter.name, {}).update(share.files)
     if not sources:
         graded = sorted((share.chapter for share in taken if learner.was_graded(share.chapter)), key=learner.edited_since)
-        raise Trouble(f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else
-                      "none of your lessons has passed yet, so there is nothing of yours to run: make progress")
+        reason = f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else \
+            "none of your lessons has passed yet, so there is nothing of yours to run: make progress"
+        labs = [share.words for share in taken if isinstance(share, LabShare)]
+        raise Trouble("\n".join([*labs, reason, "MINE=red also runs lessons that have not passed, once they have no TODO left"]))
     return sources
 
 
@@ -98,11 +131,11 @@ def linked(tag, sources, program, *others):
 
 def fraction(text):
     """MINE=1: all nodes; MINE=1/3: the first of three. (mine, all) or (None, None)."""
-    if text == "1":
+    if text in ("1", "red"):
         return None, None
     match = re.fullmatch(r"(\d+)/(\d+)", text or "")
     if not match or not 1 <= int(match[1]) <= int(match[2]) <= 9:
-        raise Trouble("MINE=1: your functions in every node; MINE=1/3: in one node of three")
+        raise Trouble("MINE=1: your functions in every node; MINE=1/3: in one node of three; MINE=red: also those that fail")
     return int(match[1]), int(match[2])
 
 
@@ -120,9 +153,10 @@ def choose(folder, name, own, reference, share):
 def node(chapter_name, given):
     """Prints how `make node` is to be called; the banner goes to the terminal."""
     share, _ = fraction(given["MINE"])
-    taken = shares(chapter_name)
+    red = given["MINE"] == "red"
+    taken = shares_with_labs(chapter_name, red)
     sources = some(taken)
-    data = f"data/mine/{chapter_name}"
+    data = f"data/red/{chapter_name}" if red else f"data/mine/{chapter_name}"
     program = f"{chapter_name}/node"
     own = linked(f"mine/{chapter_name}", sources, program)
     if share:
@@ -171,10 +205,11 @@ def cluster_functions(sources, engine):
 def cluster(given):
     """The same for `make run`."""
     share, nodes = fraction(given["MINE"])
-    taken = shares()
+    red = given["MINE"] == "red"
+    taken = shares_with_labs(red=red)
     sources = some(taken)
     engine = given.get("ENGINE") or own_engine([s for s in taken if s.files and s.chapter.number == "02"])
-    directory = given.get("DIR") or "data/mine" + (f"-{engine}" if engine else "")
+    directory = given.get("DIR") or ("data/red" if red else "data/mine") + (f"-{engine}" if engine else "")
     folder = programs("mine/run", sources)
     own = f"{folder}/cairnd"
     if share:
@@ -184,7 +219,7 @@ def cluster(given):
             f"node 1 of {nodes} is yours, the others are the reference's"] if share else []
     reached = cluster_functions(sources, engine or "rocksdb")
     for one in taken:
-        if one.files:
+        if one.holes:
             one.describe([hole for hole in one.holes if (one.chapter.path(hole.file), hole.function) in reached])
     banner(taken, [*more, f"engine {engine or 'rocksdb'}, data in {directory}"])
     print(f"BIN={folder} DIR={directory} ENGINE={engine}" + (f" NODES={nodes}" if nodes else ""))

@@ -2,7 +2,7 @@
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
     lint.py [CHECK...]       all checks, or those named: format names layers folders references plugins jobs banned words
-                             chapters headings headers sizes interfaces
+                             chapters route headings headers sizes interfaces
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
     lint.py SINCE=COMMIT     runs headers, tidy and mypy, which are slow, only on the files that have changed since
     LINT_TIDY=0              leaves out clang-tidy, which is slow
@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 import jobs
 import layout
 import linters  # noqa: E402
+import route_check
 import sample
 
 COLUMNS_MAX = 100
@@ -46,7 +47,8 @@ PLUGIN_API = "sql_plugin_api.h"
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
-             *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path))]
+             *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path)),
+             *sorted(glob.glob("tests/*/lab"))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
 PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",
@@ -262,8 +264,8 @@ EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", 
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
 EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
-# The grader limits the CPU time of a replay, which is no part of the simulation.
-EXEMPT["clock"] = ("exercises/project/grader/recorder.c",)
+# The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
+EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 
@@ -359,6 +361,11 @@ def check_chapters():
         is_generated = text.startswith("// Drawn by")  # tests/diagrams/run keeps it up to date
         for match, complaint in [] if is_generated else misnamed_chapters(path, text):
             error(path, text.count("\n", 0, match.start()) + 1, complaint)
+
+
+def check_route():
+    for problem in route_check.problems():
+        error(*problem)
 
 
 # ---- headings ------------------------------------------------------------------------------------
@@ -482,7 +489,8 @@ def check_mypy():
 CHECKS = {
     "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
     "references": check_references, "jobs": check_jobs, "banned": check_banned,
-    "words": check_words, "chapters": check_chapters, "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
+    "words": check_words, "chapters": check_chapters, "route": check_route,
+    "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
     "interfaces": check_interfaces, "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
 }
 
