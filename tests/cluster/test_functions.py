@@ -3,6 +3,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster, run_program, until
+from test_basic import metric
 from test_fast_paths import copy as copy_rows
 
 
@@ -203,3 +204,14 @@ def an_on_commit_table_does_not_prevent_an_online_change():
         before = session.query(storage).value
         session.run("ALTER TABLE t ADD r float8 DEFAULT random()")
         equal(before, session.query(storage).value)
+
+
+@test
+def enum_variables_cost_no_request_after_an_unrelated_schema_change():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("CREATE TYPE light AS ENUM ('red'); ALTER TYPE light RENAME VALUE 'red' TO 'stop'")
+        before = metric(cluster[1], "cairn_kv_local_calls_total")
+        session.run("""DO $$ DECLARE held light := 'stop'; BEGIN
+            CREATE TEMP TABLE scratch (n int); FOR i IN 1..1000 LOOP held := held; END LOOP; END $$""")
+        requests = metric(cluster[1], "cairn_kv_local_calls_total") - before
+        assert requests < 500, requests

@@ -181,3 +181,13 @@ def only_the_function_that_is_called_needs_usage():
                      "CREATE FUNCTION f(a text DEFAULT lower({})) RETURNS int RETURN 1"):
             equal("42501", answer(admin, text.format(1)), text)
             equal(None, answer(admin, text.format("'A'::text")), text)
+
+
+@test
+def an_ordinary_owners_using_expression_sees_the_old_columns():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
+        admin.run("""CREATE ROLE clerk; CREATE SCHEMA closed; CREATE FUNCTION closed.f(text) RETURNS int RETURN 1;
+            GRANT CREATE ON SCHEMA public TO clerk; SET ROLE clerk; CREATE TABLE t AS SELECT 'abc' AS a, 'x' AS b""")
+        equal("42501", answer(admin, "ALTER TABLE t ALTER a TYPE int USING closed.f(a)"))
+        equal("3", answer(admin, "ALTER TABLE t ALTER a TYPE int USING length(a); TABLE t"))
+        equal("xxx", answer(admin, "ALTER TABLE t DROP b, ALTER a TYPE text USING repeat(b, a); TABLE t"))

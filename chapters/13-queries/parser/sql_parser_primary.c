@@ -255,6 +255,7 @@ static struct ast_expr *substring_call(struct parser *parser) {
         parser_expect(parser, KW_ESCAPE);
         add_next(parser, node);
     } else {
+        node->is_plain_call = true;
         add_rest(parser, node);
     }
     parser_expect_self(parser, ')');
@@ -271,6 +272,7 @@ static struct ast_expr *overlay_call(struct parser *parser) {
         add_next(parser, node);
         if (parser_accept(parser, KW_FOR)) add_next(parser, node);
     } else {
+        node->is_plain_call = true;
         add_rest(parser, node);
     }
     parser_expect_self(parser, ')');

@@ -11,7 +11,10 @@
 /* In a transaction of its own, so that the session's takes no snapshot and validates nothing. */
 static enum status read_probe(struct sql_context *context, struct slice key,
                               struct catalog_probe *probe, struct sql_error *error) {
-    struct txn *txn = txn_begin(context->server->options.txns, &context->request);
+    struct txn_manager *txns = context->server->options.txns;
+    struct txn *txn = txn_is_historical(context->txn)
+                          ? txn_begin_at(txns, &context->request, txn_read_timestamp(context->txn))
+                          : txn_begin(txns, &context->request);
     struct buf value = BUF_INIT;
     struct error lower;
     enum status status = txn_peek(txn, key, &value, &lower);
@@ -33,15 +36,16 @@ static enum status probe_key(struct sql_context *context, struct slice key,
     uint64_t hash = checksum64(key, 0);
     struct catalog_probe *slot = &view->cache->probes[hash % CATALOG_PROBES], probe = *slot;
     if (probe.hash != hash || !sql_catalog_is_current(view, probe.read_at)) {
-        if (historical) return STATUS_OK;
         probe.hash = hash;
         TRY(read_probe(context, key, &probe, error));
-        *slot = probe;
+        if (!historical) *slot = probe;
     }
     struct sql_catalog_pins *pins = view->pins;
-    if (pins && !historical) {
+    /* A plan with the narrower scope expires too, but never polls. */
+    enum sql_name_scope scope = historical ? SQL_SCOPE_SESSION : SQL_SCOPE_CLUSTER;
+    if (pins) {
         if (!pins->missed || probe.read_at < pins->missed_at) pins->missed_at = probe.read_at;
-        pins->missed = SQL_SCOPE_CLUSTER;
+        if (scope > pins->missed) pins->missed = scope;
     }
     return probe.exists ? STATUS_OK : STATUS_NOT_FOUND;
 }

@@ -54,6 +54,7 @@ struct sql_catalog_view {
 
     uint64_t generation; /* rises with each statement, write of the catalog and rollback */
     const struct sql_owner_path *owner_path; /* the innermost; may be NULL */
+    bool renamed_label; /* of an enum type, in this transaction; even if that was rolled back */
 };
 
 enum { SQL_PATH_MAX = 16 };

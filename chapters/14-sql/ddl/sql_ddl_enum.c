@@ -111,6 +111,7 @@ enum status ddl_alter_type(struct ddl *ddl) {
     struct sql_table changed = *old;
     changed.enums = &type;
     if (alter->action == AST_ENUM_ADD_VALUE) return ddl_store(ddl, &changed);
+    ddl->catalog->renamed_label = true;
     TRY(ddl_read_graph(ddl, old, &graph));
     sql_graph_find(&graph, old->id)->changed = &changed;
     TRY(ddl_store_changes(ddl, &graph, true));

@@ -64,7 +64,9 @@ enum status alter_describe(struct alter *alter, struct bound_create_table **out)
     ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
     TRY(describe_action(alter, out));
     TRY(check_names(ddl, (*out)->table, alter->action->add));
-    return sql_access_check_names(ddl->context, (*out)->table, alter->action->column.default_value,
+    /* Only a USING expression names columns, and it means the old ones. */
+    const struct sql_table *row = alter->action->kind == AST_SET_TYPE ? alter->original : NULL;
+    return sql_access_check_names(ddl->context, row, alter->action->column.default_value,
                                   ddl->error);
 }
 

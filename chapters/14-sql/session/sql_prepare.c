@@ -24,6 +24,7 @@
 #include "sql_statement.h"
 #include "sql_system.h"
 #include "sql_transaction.h"
+#include "txn_history.h"
 
 /* ---- binding --------------------------------------------------------------------------------- */
 
@@ -262,10 +263,12 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
     if (prepared->statement == NULL) return STATUS_OK;
     TRY(sql_session_resolve(session, prepared->statement, error));
     sql_transaction(context);
-    /* Some indexes serve only the default styles. */
+    /* Some indexes serve only the default styles. A historical read has its own plan, because one
+     * of the present may depend on a poll, which needs a quorum. */
     uint64_t settings_hash = context->path.hash + sql_has_default_styles(&context->clock) +
-                             2 * (uint64_t)context->switches_off;
-    if (prepared->pins.missed == SQL_SCOPE_CLUSTER)
+                             2 * (uint64_t)txn_is_historical(context->txn) +
+                             4 * (uint64_t)context->switches_off;
+    if (prepared->pins.missed == SQL_SCOPE_CLUSTER && prepared->settings_hash == settings_hash)
         TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
     uint32_t role = prepared->build.only_for_role;
     if (prepared->bound_for_all && prepared->settings_hash == settings_hash &&

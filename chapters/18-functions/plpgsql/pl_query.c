@@ -116,7 +116,7 @@ static struct sql_datum *parameters_of(const struct pl_plan *plan) {
 /* ---- enum values ----------------------------------------------------------------------------- */
 
 /* A value carries its label, which may have been renamed while a variable held the value. It must
- * equal the values in the statement's tables, and after a schema change during this call, those of
+ * equal the values in the statement's tables, and after a RENAME VALUE during this call, those of
  * the catalog. A value that its type lacks is left as it is. `bound` may be NULL. */
 static enum status renew_label(struct pl_frame *frame, const struct bound_statement *bound,
                                struct sql_datum *value) {
@@ -129,7 +129,8 @@ static enum status renew_label(struct pl_frame *frame, const struct bound_statem
             sql_enum_renew(&frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
             return STATUS_OK;
     }
-    if (!context || !context->catalog.changed || frame->epoch == context->epoch) return STATUS_OK;
+    if (!context || !context->catalog.renamed_label || frame->epoch == context->epoch)
+        return STATUS_OK;
     struct sql_table type = {0};
     enum status status = sql_catalog_read_uncached(context->txn, sql_table_id(key.type),
                                                    &frame->scratch, &type, frame->error);

@@ -3,12 +3,14 @@
 
 #include "feature_level.h"
 #include "routine_call.h"
+#include "sql_access.h"
 #include "sql_ast_walk.h"
+#include "sql_binder.h"
 #include "sql_catalog_probe.h"
 #include "sql_dependencies.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
-#include "sql_roles.h"
+#include "sql_rights.h"
 
 struct search {
     struct sql_context *context;
@@ -53,6 +55,18 @@ static enum status check_trusted(const struct search *search, const struct sql_t
     return sql_acl_owner(&caller->acl) == owner ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
+/* NOT_FOUND if the current role lacks USAGE on the function's schema. */
+static enum status check_usable(const struct search *search, const struct sql_table *function) {
+    struct sql_context *context = search->context;
+    struct sql_rights_key key = {function->id, context->identity.role,
+                                 context->catalog.changed ? SQL_IN_TRANSACTION : SQL_AT_PRESENT};
+    struct sql_object_rights rights;
+    if (key.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, search->error));
+    TRY(sql_rights_find(context, key, 0, &rights, search->error));
+    return rights.uses_schema ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
 /* NOT_FOUND if an index uses the caller. The index computes it without the catalog, and queries
  * must agree with the index. */
 static enum status check_not_indexed(const struct search *search) {
@@ -87,6 +101,7 @@ static enum status find_on_path(const struct search *search, struct sql_build *b
             build->only_for_role = search->context->identity.role;
             status = check_trusted(search, *out);
         }
+        if (status == STATUS_OK) status = check_usable(search, *out);
         if (status != STATUS_NOT_FOUND) break;
     }
     return status == STATUS_OK ? check_not_indexed(search) : status;

@@ -45,6 +45,10 @@ CREATE FUNCTION bool(text) RETURNS text RETURN 'own';
 CREATE FUNCTION hmac(int) RETURNS text RETURN 'own';
 SELECT lower('A'), lower('A'::varchar), trim(' a'::varchar), btrim(' a'::varchar), count(true), count(1), concat(1, 2), concat(1, 2, 3),
        bool('t'::text), bool('t'), hmac(1);
+CREATE FUNCTION "substring"(varchar, int) RETURNS text RETURN 'own';
+CREATE FUNCTION "overlay"(varchar, text, int) RETURNS text RETURN 'own';
+CREATE VIEW parts AS SELECT substring(v, 2) a, substring(v FROM 2) b, overlay(v, 'x', 1) c FROM (SELECT 'ab'::varchar v) s;
+TABLE parts;
 ROLLBACK;
 SELECT concat(1, 2);
 
