@@ -79,6 +79,20 @@ def lookups_compute_no_group_twice():
 
 
 @test
+def lookups_of_groups_stop_when_the_first_rows_are_enough():
+    with shop() as sql:
+        sql.run("CREATE TABLE item (customer int, id int, PRIMARY KEY (customer, id));"
+                "INSERT INTO item SELECT id / 2, id FROM sale;"
+                "CREATE VIEW total AS SELECT customer, count(*) AS n FROM item GROUP BY 1")
+        sql.query("ANALYZE item")
+        join = "JOIN total t ON t.customer = s.customer + 1 WHERE s.id % 1 = 0"
+        expect(sql, f"SELECT n FROM sale s {join} LIMIT 1 OFFSET 99", "2", Gather=SALES // 2 + 1024)
+        expect(sql, f"SELECT s.id FROM (SELECT * FROM sale ORDER BY -id) s {join} LIMIT 1", "12000", Prefix=10)
+        sql.run(f"BEGIN; DECLARE c CURSOR FOR SELECT n FROM sale s {join} AND 1 / (s.id - {SALES}) < 1")
+        equal(answer(sql, "FETCH 1 FROM c"), "2")
+
+
+@test
 def a_page_is_not_abandoned_for_a_plan_with_more_lookups():
     with shop() as sql:
         sql.run("CREATE INDEX ON sale (region, id); CREATE INDEX ON sale (customer)")

@@ -68,11 +68,14 @@ static struct value_test value_test(struct proof *proof, const struct sql_expr *
                                &value->constant, 1};
 }
 
+static bool is_text(enum sql_type type) { return type == SQL_TEXT || type == SQL_VARCHAR; }
+
 /* Does x's relation to `a`, one of `known`, leave only relations to `b` that are `wanted`? */
 static bool follows(unsigned known, const struct sql_datum *a, unsigned wanted,
                     const struct sql_datum *b) {
     bool integers = sql_type_is_integer(a->type) && sql_type_is_integer(b->type);
-    if (a->is_null || b->is_null || (a->type != b->type && !integers)) return false;
+    bool texts = is_text(a->type) && is_text(b->type);
+    if (a->is_null || b->is_null || (a->type != b->type && !integers && !texts)) return false;
     int order =
         integers ? (a->integer > b->integer) - (a->integer < b->integer) : sql_datum_compare(a, b);
     unsigned toward = order < 0 ? GREATER : LESS, away = order < 0 ? LESS : GREATER;

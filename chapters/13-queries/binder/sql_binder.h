@@ -146,9 +146,8 @@ struct bound_select {
     uint32_t group_count;
     const struct sql_grouping_sets *sets; /* of `groups`; NULL: a plain GROUP BY */
     struct sql_expr *having;
-    /* The planner's: the block's aggregates consume the ORDER BY of this relation. */
-    bool has_sorted_input;
-    uint32_t sorted_input;
+    /* The planner's: the block's aggregates consume the ORDER BY of this set of relations. */
+    uint64_t sorted_inputs;
     struct sql_expr ***rows; /* VALUES: rows[i][output]; then there are no relations */
     size_t row_count;
     struct bound_output *outputs;

@@ -361,6 +361,7 @@ struct sql_plan_join {
     bool in_order; /* of such a hash join: each right row meets one at most, and keeps its place */
     bool reuses_right; /* a rescan need not read the right rows again */
     bool may_swap;     /* the right side is the larger one: if it does not fit, hash the left */
+    enum sql_demand demand; /* of a batched lookup */
 };
 
 /* Output: the columns of the input, those of each call, and perhaps a number from 1. A call that is

@@ -90,10 +90,12 @@ static void need_above(struct planner *planner) {
         for (uint32_t j = 0; subquery != NULL && j < subquery->outer_count; j++)
             planner_need(planner, subquery->outer[j].value);
     }
-    if (!select->has_sorted_input) return;
-    const struct bound_select *sorted = select->relations[select->sorted_input].subquery;
-    for (uint32_t i = 0; i < sorted->order_count; i++)
-        planner->needed[select->sorted_input][sorted->order[i].column] = true;
+    for (uint32_t i = 0; i < select->relation_count; i++) {
+        if (!(select->sorted_inputs >> i & 1)) continue;
+        const struct bound_select *sorted = select->relations[i].subquery;
+        for (uint32_t j = 0; j < sorted->order_count; j++)
+            planner->needed[i][sorted->order[j].column] = true;
+    }
 }
 
 enum status planner_init(const struct planner *around, const struct bound_select *select,
@@ -270,7 +272,7 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     }
     plan->columns = columns;
     plan->column_count = count;
-    if (select->has_sorted_input) planner_order_groups(planner, input, plan);
+    if (select->sorted_inputs) planner_order_groups(planner, input, plan);
     if (select->sets) planner_expand_sets(planner, plan, aggregates->items);
     planner_estimate(plan);
     return plan;

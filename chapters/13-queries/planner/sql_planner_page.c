@@ -109,8 +109,8 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
         !planner_may(planner, SQL_SWITCH_FIRST_ROWS))
         return NULL;
     /* Planning the table again would lose the order of a query in FROM. */
-    bool needs_order = key_count(select) == 0 ||
-                       (!select->has_sorted_input && planner_block_consumes_order(select));
+    bool needs_order =
+        key_count(select) == 0 || (!select->sorted_inputs && planner_block_consumes_order(select));
     if (needs_order && sql_plan_order(planner->arena, plan).promised) return NULL;
     struct page page = {.joined = planner_without_arms(planner, *input)};
     const struct sql_plan *old = planner_scan_below(page.joined.plan);

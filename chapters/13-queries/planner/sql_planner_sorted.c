@@ -78,39 +78,47 @@ bool planner_block_consumes_order(const struct bound_select *select) {
     return has_consumer(select, ~(relation_set)0);
 }
 
-static void find_sorted_input(struct arena *arena, struct bound_select *select) {
-    for (uint32_t i = 0; i < select->relation_count && i < PLANNER_RELATIONS_MAX; i++) {
-        if (!is_sorted(&select->relations[i]) || !has_consumer(select, (relation_set)1 << i))
-            continue;
-        expose_sort_keys(arena, select, i);
-        select->has_sorted_input = true;
-        select->sorted_input = i;
-        return;
-    }
+/* The sorted relations whose columns are aggregated; if there is none, one that begins FROM. */
+static void find_sorted_inputs(struct arena *arena, struct bound_select *select) {
+    if (select->relation_count > PLANNER_RELATIONS_MAX) return;
+    relation_set inputs = 0;
+    for (uint32_t i = 0; i < select->relation_count; i++)
+        if (is_sorted(&select->relations[i]) && has_consumer(select, (relation_set)1 << i))
+            inputs |= (relation_set)1 << i;
+    if (inputs == 0 && sorted_relation(select, &select->from) == 0 &&
+        planner_block_consumes_order(select))
+        inputs = 1;
+    for (uint32_t i = 0; i < select->relation_count; i++)
+        if (inputs >> i & 1) expose_sort_keys(arena, select, i);
+    select->sorted_inputs = inputs;
 }
 
 /* A page is sorted by grouping columns, so the sort is incremental and begins with those. */
 void planner_order_groups(struct planner *planner, const struct planned *input,
                           struct sql_plan *aggregate) {
     const struct bound_select *select = planner->select;
-    const struct bound_select *query = select->relations[select->sorted_input].subquery;
     struct sql_presorted runs = aggregate->aggregate.presorted;
-    uint32_t count = runs.count + query->order_count;
-    struct sql_sort_key *keys = ARENA_ARRAY(planner->arena, struct sql_sort_key, count);
-    for (uint32_t i = 0; i < runs.count; i++) {
-        if (select->order_count > 0) keys[i] = select->order[i];
-        keys[i].column = runs.columns[i];
+    struct sql_sort_key *keys = NULL;
+    uint32_t count = 0;
+    for (; count < runs.count; count++) {
+        ARENA_GROW(planner->arena, keys, count);
+        keys[count] = select->order_count > 0 ? select->order[count] : (struct sql_sort_key){0};
+        keys[count].column = runs.columns[count];
     }
-    for (uint32_t i = runs.count; i < count; i++) {
-        keys[i] = query->order[i - runs.count];
-        struct sql_expr column = {
-            .kind = SQL_EXPR_COLUMN,
-            .column = {.index = keys[i].column, .relation = select->sorted_input}};
-        keys[i].column = planner_remap(planner, &column, input)->column.index;
+    for (uint32_t r = 0; r < select->relation_count; r++) {
+        if (!(select->sorted_inputs >> r & 1)) continue;
+        const struct bound_select *query = select->relations[r].subquery;
+        for (uint32_t i = 0; i < query->order_count; i++) {
+            struct sql_expr column = {.kind = SQL_EXPR_COLUMN,
+                                      .column = {.index = query->order[i].column, .relation = r}};
+            ARENA_GROW(planner->arena, keys, count);
+            keys[count] = query->order[i];
+            keys[count++].column = planner_remap(planner, &column, input)->column.index;
+        }
     }
     if (!select->sets) { /* an EXPAND has other columns, and no rewrite goes through it */
         aggregate->aggregate.order = keys + runs.count;
-        aggregate->aggregate.order_count = query->order_count;
+        aggregate->aggregate.order_count = count - runs.count;
     }
     struct sql_plan_order order = sql_plan_order(planner->arena, input->plan);
     bool is_unchanged = order.promised && runs.count == 0 && !may_have_join(select);
@@ -122,7 +130,7 @@ void planner_order_groups(struct planner *planner, const struct planned *input,
 /* ---- LIMIT ----------------------------------------------------------------------------------- */
 
 void planner_inherit_order(struct arena *arena, struct bound_select *select) {
-    if (select->grouped) find_sorted_input(arena, select);
+    if (select->grouped) find_sorted_inputs(arena, select);
     if (!select->limit || select->order_count > 0 || select->tests_exists || select->fickle ||
         select->lock_count > 0 || !has_one_row_per_input(select) || !may_have_join(select))
         return;

@@ -653,6 +653,7 @@ struct sql_row_source sql_source_rows(struct sql_source *source) {
                                    .results_resume = results_resume,
                                    .broadcasts = feature_enabled(features, FEATURE_LEVEL_5),
                                    .defers = feature_enabled(features, FEATURE_LEVEL_6),
+                                   .may_pause = source->may_pause,
                                    .receive = receive_rows,
                                    .lock = lock_rows,
                                    .restart = restart};

@@ -63,6 +63,7 @@ struct sql_row_source {
     void (*results_resume)(void *cursor, struct slice program);
     bool broadcasts; /* every node can run a program with joins */
     bool defers;     /* and one with deferred values */
+    bool may_pause;  /* the client may stop fetching after any row */
     /* The next rows that the client sends, their values in the arena; none at the end. */
     enum status (*receive)(void *context, struct arena *arena, struct sql_batch *batch,
                            struct sql_error *error);

@@ -184,15 +184,23 @@ static enum status look_up(struct sql_node *node, struct sql_error *error) {
     return STATUS_OK;
 }
 
+static bool may_stop_early(const struct sql_node *node) {
+    enum sql_demand demand = node->plan->join.demand;
+    return demand == SQL_DEMAND_SOME ||
+           (demand == SQL_DEMAND_CLIENT && node->exec->source->may_pause);
+}
+
 /* A selective filter leaves small batches, which are worth collecting for one request. Never more
  * rows are awaited than have asked before, so the first results are not delayed. But a query would
- * compute its groups again for each batch, so it gets as many rows as fit in memory. */
+ * compute its groups again for each batch, so it gets as many rows as fit in memory, or
+ * fast-growing batches if its first results may be enough. */
 static bool has_enough_to_look_up(const struct sql_node *node) {
-    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024, SPAN_BYTES = 1024 };
+    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024, SPAN_BYTES = 1024, GROWTH = 8 };
     const struct join_state *state = node->state;
     uint32_t rows = state->store.row_count;
     if (state->choice && rows > 0)
         return sql_exec_is_full(node, &node->memory) ||
+               (may_stop_early(node) && rows >= GROWTH * state->asked_rows) ||
                (!prefers_whole_query(state) &&
                 budget_exceeded(node->exec->memory, (uint64_t)rows * SPAN_BYTES));
     return rows > 0 &&

@@ -267,15 +267,17 @@ static struct sql_plan *add_broadcasts(struct arena *arena, struct sql_plan *pla
 
 /* ---- the tree -------------------------------------------------------------------------------- */
 
-/* Tells each scan whether it will be read to its end. */
+/* Tells each scan and lookup whether it will be read to its end. */
 static void mark_demand(struct sql_plan *plan, enum sql_demand demand) {
     for (; plan; plan = plan->left) {
         enum sql_plan_kind kind = plan->kind;
         if (kind == SQL_PLAN_SCAN) plan->scan.demand = demand;
-        if (kind == SQL_PLAN_LIMIT || kind == SQL_PLAN_PREFIX) demand = SQL_DEMAND_SOME;
+        if (sql_plan_is_batched_lookup(plan)) plan->join.demand = demand;
         if (sql_plan_writes(kind) || (kind == SQL_PLAN_SORT && plan->sort.presorted.count == 0) ||
             (kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0))
             demand = SQL_DEMAND_ALL;
+        if (kind == SQL_PLAN_LIMIT || (kind == SQL_PLAN_SORT && plan->sort.has_prefix))
+            demand = SQL_DEMAND_SOME;
         if (kind == SQL_PLAN_HASH_JOIN && plan->join.looked_up == 0)
             mark_demand(plan->right, SQL_DEMAND_ALL);
         else

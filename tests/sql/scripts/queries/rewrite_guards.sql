@@ -63,6 +63,11 @@ SELECT max(format('%s', source)), max(array_to_string(ARRAY[source], ',')) FROM 
 SELECT count(*) FROM reading WHERE ('device' || left(label, 0))::regclass = source;
 SELECT to_jsonb(23::regtype), json_build_object(25::regtype, 'device'::regclass), to_json(ARRAY[23::regtype, NULL]);
 SELECT json_agg(source), jsonb_object_agg(source, pg_typeof(id)), jsonb_agg(w) FROM wanted w WHERE id = 1;
+SELECT jsonb_agg(DISTINCT t ORDER BY t), json_agg(DISTINCT t::text ORDER BY t::text) FROM unnest('{int8,bool,int8}'::regtype[]) t;
+
+-- A sorted query also orders the rows that are joined to it, and a second one orders its ties.
+SELECT array_agg(name) FROM (SELECT * FROM reading ORDER BY id DESC LIMIT 5) r JOIN device d ON d.id = r.device;
+SELECT array_agg(name || ':' || value) FROM (SELECT * FROM device WHERE id = 1 ORDER BY name) d JOIN newest r ON r.device = d.id;
 
 -- The WHERE of a conflict target need only imply the predicate of the index.
 CREATE UNIQUE INDEX ON saved (body) WHERE kind IN (1, 2) AND id > 0;
@@ -70,5 +75,8 @@ INSERT INTO saved VALUES (4, 1, 'device') ON CONFLICT (body) WHERE id > 3 AND ki
 INSERT INTO saved VALUES (4, 1, 'device') ON CONFLICT (body) WHERE id = 4 AND (kind = 2 OR kind = 1) DO UPDATE SET kind = 2 RETURNING *;
 INSERT INTO saved VALUES (4, 1, 'device') ON CONFLICT (body) WHERE id > 3 AND kind IN (1, 3) DO NOTHING;
 INSERT INTO saved VALUES (4, 1, 'device') ON CONFLICT (body) WHERE kind = 1 DO NOTHING;
+CREATE UNIQUE INDEX ON reading (value) WHERE label IN ('l1', 'l2');
+INSERT INTO reading VALUES (0, 0, 1, 'l1') ON CONFLICT (value) WHERE label = 'l1' DO NOTHING;
+INSERT INTO reading VALUES (0, 0, 1, 'l1') ON CONFLICT (value) WHERE label = 'l1 ' DO NOTHING;
 DROP VIEW history, highest, newest;
 DROP TABLE device, reading, saved, wanted;
