@@ -41,9 +41,10 @@ struct env_core {
     size_t unread_limit_bytes;
 
     struct places cleanups;
-    struct env_dialer *dialer;    /* env_security.h */
-    struct tracer *tracer;        /* trace.h */
-    struct loop_monitor *monitor; /* loop_monitor.h */
+    struct env_dialer *dialer;     /* env_security.h */
+    struct tracer *tracer;         /* trace.h */
+    struct loop_monitor *monitor;  /* loop_monitor.h */
+    struct thresholds *thresholds; /* threshold.h */
 };
 
 void env_core_init(struct env_core *core);

@@ -90,9 +90,10 @@ struct cairn_node_options {
     uint64_t dead_after_ns; /* allocator.h; 0: five minutes */
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
-    bool without_rollback_guard; /* for simulation (sim_cluster.h); the same on all nodes */
-    bool awake;                  /* for simulation: idle Raft groups keep sending heartbeats */
-    size_t combined_writes;      /* the capacity in engine_combining.h */
+    bool without_rollback_guard;   /* for simulation (sim_cluster.h); the same on all nodes */
+    bool awake;                    /* for simulation: idle Raft groups keep sending heartbeats */
+    size_t combined_writes;        /* the capacity in engine_combining.h */
+    struct thresholds *thresholds; /* for simulation (threshold.h); borrowed; may be NULL */
 };
 
 /* Opens and recovers everything, listens, and goes on by itself from there: clients are served when

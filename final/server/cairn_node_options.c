@@ -5,6 +5,7 @@
 #include "address.h"
 #include "cairn_node_internal.h"
 #include "mem.h"
+#include "threshold.h"
 
 static char *keep(struct cairn_node *node, size_t slot, const char *text) {
     node->strings[slot] = text == NULL ? NULL : mem_strdup(text);
@@ -42,6 +43,7 @@ enum status cairn_node_copy_options(struct cairn_node *node,
     TRY(check_addresses(options, error));
     TRY(node_folders_name(options->data_dir, &node->folders, error));
     node->options = *options;
+    thresholds_install(node->env, options->thresholds);
     TRY(cairn_node_set_limits(node, error));
     if (!options->limits_feature_level) node->options.max_feature_level = FEATURE_LEVEL_MAX;
     node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);

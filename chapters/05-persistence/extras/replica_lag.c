@@ -3,6 +3,7 @@
  * Age is measured in checks and not by the clock: a process that was paused has not seen a slow
  * engine. */
 #include "replica_internal.h"
+#include "threshold.h"
 
 /* An ordinary bulk load stalls the engine for a second or two. */
 enum { CHECKS_LAGGING = 5, CHECKS_RECOVERY = 10 };
@@ -79,10 +80,11 @@ static void begin_slice(void *arg) {
 static void after_apply(void *arg) {
     struct replica_set *set = arg;
     if (set->due == NULL || set->batch_pending) begin_slice(set);
-    if (set->cached_bytes <= CACHED_BYTES_MAX) return;
+    uint64_t limit_bytes = threshold_value(set->env, THRESHOLD_LOG_CACHE_BYTES, CACHED_BYTES_MAX);
+    if (set->cached_bytes <= limit_bytes) return;
+    threshold_note(set->env, THRESHOLD_LOG_CACHE_BYTES);
     for (struct replica *replica = set->replicas; replica != NULL; replica = replica->next)
-        payload_cache_trim(&replica->cache, raft_status(replica->raft).persisted,
-                           CACHED_BYTES_MAX / 2);
+        payload_cache_trim(&replica->cache, raft_status(replica->raft).persisted, limit_bytes / 2);
 }
 
 void replica_lag_init(struct replica_set *set) {

@@ -11,6 +11,7 @@
 #include "mem.h"
 #include "mvcc_commands.h"
 #include "rpc.h"
+#include "threshold.h"
 
 #define SLICE_PAUSE_NS (20 * NS_PER_MS) /* between slices: nine tenths of the loop are for others */
 #define SHORT_PAUSE_NS (2 * NS_PER_MS)
@@ -115,9 +116,14 @@ static void take_slice(void *arg) {
 
 static uint64_t least(uint64_t a, uint64_t b) { return a < b ? a : b; }
 
+static bool is_small(const struct mvcc_collector *collector) {
+    return collector->range_keys <=
+           threshold_value(collector->options.env, THRESHOLD_SMALL_RANGE_KEYS, SMALL_RANGE_KEYS);
+}
+
 /* A version takes at least some 32 bytes, so this is at most one for every sixteen keys. */
 static bool is_worth_a_walk(const struct mvcc_collector *collector, uint64_t written_bytes) {
-    return collector->range_keys <= SMALL_RANGE_KEYS || written_bytes >= 2 * collector->range_keys;
+    return is_small(collector) || written_bytes >= 2 * collector->range_keys;
 }
 
 /* The first tick sets one in any case, for what was written before this node had the range. */
@@ -143,7 +149,8 @@ static void set_goal(struct mvcc_collector *collector, hlc_timestamp applied) {
  * because the node may be restarted earlier. So there are a few walks on the way to it. */
 static bool is_walk_due(const struct mvcc_collector *collector, hlc_timestamp threshold) {
     if (threshold <= collector->collected) return false;
-    if (collector->range_keys <= SMALL_RANGE_KEYS || disk_is_short(collector)) return true;
+    if (is_small(collector) || disk_is_short(collector)) return true;
+    threshold_note(collector->options.env, THRESHOLD_SMALL_RANGE_KEYS);
     uint64_t rested_ns = env_now_ns(collector->options.env) - collector->walked_ns;
     if (collector->collected < collector->goals.first &&
         rested_ns >= collector->options.retention_ns / 4)

@@ -9,6 +9,7 @@
 #include "retry.h"
 #include "rpc.h"
 #include "run_queue.h"
+#include "threshold.h"
 #include "txn_internal.h"
 
 #define RETRY_PAUSE_MIN_NS (20 * NS_PER_MS)
@@ -34,6 +35,7 @@ static void cut_into_pieces(struct txn *txn, struct txn_parts *parts) {
         struct slice key = write_iterator_key(&it);
         size_t cost_bytes = write_set_cost_bytes(key.len, write_iterator_version(&it)->value_len);
         if (piece_bytes > 0 && piece_bytes + cost_bytes > txn->manager->options.piece_bytes) {
+            threshold_note(txn->manager->options.env, THRESHOLD_COMMIT_PIECE_BYTES);
             txn_parts_add_border(parts, key);
             txn_let_others_run();
             piece_bytes = 0;

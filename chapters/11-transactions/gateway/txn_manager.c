@@ -6,6 +6,7 @@
 #include "leader_commands.h"
 #include "mem.h"
 #include "rpc.h"
+#include "threshold.h"
 #include "txn_internal.h"
 
 #define DEFAULT_HEARTBEAT_NS NS_PER_S
@@ -27,7 +28,9 @@ struct txn_manager *txn_manager_new(const struct txn_manager_options *options) {
     manager->options = *options;
     if (manager->options.heartbeat_interval_ns == 0)
         manager->options.heartbeat_interval_ns = DEFAULT_HEARTBEAT_NS;
-    if (manager->options.piece_bytes == 0) manager->options.piece_bytes = TXN_PIECE_BYTES;
+    if (manager->options.piece_bytes == 0)
+        manager->options.piece_bytes =
+            threshold_value(options->env, THRESHOLD_COMMIT_PIECE_BYTES, TXN_PIECE_BYTES);
     budget_init(&manager->blocks, "transactions", 0, NULL);
     env_random(options->env, "txn", &manager->prng);
     env_timer_init(&manager->heartbeat, beat, manager);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "leader_internal.h"
+#include "threshold.h"
 #include "txn.h"
 #include "txn_round.h"
 
@@ -19,7 +20,12 @@ enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
 static const struct leader_budget *budget_of(const struct evaluation *evaluation,
                                              const Cairn__TxnCommit *part) {
     const struct leader_commands *commands = evaluation->command->context;
-    return part->size_bytes > LARGE_BYTES && !evaluation->rehearsal ? commands->budget : NULL;
+    if (!commands->budget || evaluation->rehearsal) return NULL;
+    const struct env *env = commands->mvcc->fences.env;
+    if (part->size_bytes <= threshold_value(env, THRESHOLD_LARGE_COMMIT_BYTES, LARGE_BYTES))
+        return NULL;
+    threshold_note(env, THRESHOLD_LARGE_COMMIT_BYTES);
+    return commands->budget;
 }
 
 enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,

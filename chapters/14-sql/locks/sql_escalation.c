@@ -3,6 +3,7 @@
 
 #include "codec.h"
 #include "sql_table_locks.h"
+#include "threshold.h"
 #include "txn_marker.h"
 
 enum {
@@ -13,6 +14,14 @@ enum {
 
 static struct sql_escalation *escalation_of(const struct sql_context *context) {
     return &CONTAINER_OF(context, struct sql_session, context)->escalation;
+}
+
+static uint64_t few_rows(const struct sql_context *context) {
+    return threshold_value(context->server->options.env, THRESHOLD_ESCALATION_FEW_ROWS, FEW_ROWS);
+}
+
+static uint64_t many_rows(const struct sql_context *context) {
+    return threshold_value(context->server->options.env, THRESHOLD_ESCALATION_MANY_ROWS, MANY_ROWS);
 }
 
 static uint64_t count_rows(const struct sql_escalation *escalation) {
@@ -41,11 +50,12 @@ void sql_escalation_begin_statement(struct sql_context *context, bool may_interr
 
 bool sql_escalation_begin_attempt(struct sql_context *context, unsigned conflicts) {
     struct sql_escalation *escalation = escalation_of(context);
-    bool starves = conflicts >= (count_rows(escalation) >= MANY_ROWS ? 1 : CONFLICTS_FOR_FEW);
+    bool starves =
+        conflicts >= (count_rows(escalation) >= many_rows(context) ? 1 : CONFLICTS_FOR_FEW);
     bool wants_any = false;
     for (size_t i = 0; i < escalation->table_count; i++) {
         struct sql_escalation_table *table = &escalation->tables[i];
-        if (table->state == SQL_HAS_ASKED || (starves && table->rows >= FEW_ROWS))
+        if (table->state == SQL_HAS_ASKED || (starves && table->rows >= few_rows(context)))
             table->state = SQL_WANTS_TABLE;
         wants_any |= table->state == SQL_WANTS_TABLE;
         table->rows = 0;
@@ -54,7 +64,7 @@ bool sql_escalation_begin_attempt(struct sql_context *context, unsigned conflict
 }
 
 bool sql_escalation_is_large(const struct sql_context *context) {
-    return count_rows(escalation_of(context)) >= 10 * (uint64_t)FEW_ROWS;
+    return count_rows(escalation_of(context)) >= 10 * few_rows(context);
 }
 
 enum status sql_escalation_lock_table(struct sql_context *context, const struct sql_table *table,
@@ -62,6 +72,7 @@ enum status sql_escalation_lock_table(struct sql_context *context, const struct 
     struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
     if (changed != NULL && changed->state == SQL_WANTS_TABLE) {
         changed->state = SQL_HAS_ASKED;
+        threshold_note(context->server->options.env, THRESHOLD_ESCALATION_FEW_ROWS);
         TRY(sql_table_locks_exclude_writers(context, table, error));
     }
     return sql_table_locks_take(context, table, mode, error);
@@ -98,10 +109,11 @@ enum status sql_escalation_note_rows(struct sql_context *context, const struct s
     bool may_repeat =
         !context->cannot_repeat && !(context->statements_done == 0 && context->gave_out);
     if (!escalation->may_interrupt || !may_repeat || changed->state != SQL_LOCKS_ROWS ||
-        changed->rows < FEW_ROWS || count_rows(escalation) < MANY_ROWS ||
+        changed->rows < few_rows(context) || count_rows(escalation) < many_rows(context) ||
         !sql_table_locks_may_exclude_writers(context, table))
         return STATUS_OK;
     changed->state = SQL_HAS_ASKED;
+    threshold_note(context->server->options.env, THRESHOLD_ESCALATION_MANY_ROWS);
     enum status status = lock_in_place(context, table, error);
     if (status == STATUS_OK || status == STATUS_CANCELLED) return status;
     (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,

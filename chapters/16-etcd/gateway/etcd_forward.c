@@ -8,6 +8,7 @@
 
 #include "etcd_gateway.h"
 #include "mem.h"
+#include "threshold.h"
 
 #define WRITE_TIMEOUT_NS (7 * NS_PER_S)
 #define READ_TIMEOUT_NS (30 * NS_PER_S)
@@ -119,7 +120,8 @@ static void advance_window(struct etcd_server *server, enum status status) {
     struct etcd_write_window *window = &server->writes;
     if (window->is_advancing) return;
     window->is_advancing = true;
-    while (window->waiting && window->count < WINDOW_WRITES && window->bytes < WINDOW_BYTES) {
+    uint64_t limit = threshold_value(server->env, THRESHOLD_ETCD_WINDOW_WRITES, WINDOW_WRITES);
+    while (window->waiting && window->count < limit && window->bytes < WINDOW_BYTES) {
         struct etcd_forward *forward = window->waiting;
         DL_DELETE(window->waiting, forward);
         if (status == STATUS_CANCELLED || env_now_ns(server->env) >= forward->deadline_ns) {
@@ -131,6 +133,7 @@ static void advance_window(struct etcd_server *server, enum status status) {
         window->bytes += forward->payload.len;
         ask_leader(forward, UINT64_MAX);
     }
+    if (window->waiting) threshold_note(server->env, THRESHOLD_ETCD_WINDOW_WRITES);
     window->is_advancing = false;
 }
 

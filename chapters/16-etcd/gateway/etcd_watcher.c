@@ -1,6 +1,7 @@
 /* etcd_watcher.c - one watcher: its creation, its responses and how it catches up. */
 #include "etcd_watch.h"
 #include "mem.h"
+#include "threshold.h"
 
 enum { WATCHERS_MAX_BYTES = 128 * 1024 * 1024 }; /* of a node */
 
@@ -55,9 +56,12 @@ static char *refusal_of(const struct etcd_watch_stream *stream, struct etcd_inte
     if (id == ETCD_NO_WATCH_ID) return "cairn: watch ID -1 is reserved";
     if (keys.key.len > ETCD_MAX_KEY_BYTES + 1 || keys.range_end.len > ETCD_MAX_KEY_BYTES + 1)
         return "cairn: key is longer than 16000 bytes";
-    if (stream->server->feed->watcher_bytes > WATCHERS_MAX_BYTES)
-        return "cairn: too many watchers on this node";
-    return NULL;
+    const struct etcd_server *server = stream->server;
+    if (server->feed->watcher_bytes <=
+        threshold_value(server->env, THRESHOLD_WATCHER_BYTES, WATCHERS_MAX_BYTES))
+        return NULL;
+    threshold_note(server->env, THRESHOLD_WATCHER_BYTES);
+    return "cairn: too many watchers on this node";
 }
 
 static int64_t unused_id(struct etcd_watch_stream *stream) {

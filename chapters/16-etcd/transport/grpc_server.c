@@ -2,6 +2,7 @@
  * of the whole server. Calls are in grpc_stream.c. */
 #include "grpc_server_internal.h"
 #include "mem.h"
+#include "threshold.h"
 
 /* About 200 small calls. A client that has sent more goes to the back of the run queue. */
 enum { READ_SLICE_BYTES = 16 * 1024 };
@@ -27,6 +28,7 @@ void grpc_connection_account(struct grpc_connection *connection, size_t old_byte
     server->buffered_bytes += new_bytes - old_bytes;
     if (server->buffered_bytes <= server->options.max_buffered_bytes) return;
 
+    threshold_note(server->options.env, THRESHOLD_GRPC_BUFFERED_BYTES);
     struct grpc_connection *largest = connection;
     for (struct place *place = server->connections.oldest; place != NULL; place = place->newer)
         if (connection_at(place)->buffered_bytes > largest->buffered_bytes)
@@ -171,7 +173,8 @@ struct grpc_server *grpc_server_new(const struct grpc_server_options *options) {
     server->options = *options;
     if (options->max_connections == 0) server->options.max_connections = GRPC_CONNECTIONS_DEFAULT;
     if (options->max_buffered_bytes == 0)
-        server->options.max_buffered_bytes = GRPC_BUFFERED_BYTES_DEFAULT;
+        server->options.max_buffered_bytes = threshold_value(
+            options->env, THRESHOLD_GRPC_BUFFERED_BYTES, GRPC_BUFFERED_BYTES_DEFAULT);
     http2_require(nghttp2_session_callbacks_new(&server->callbacks));
     grpc_streams_set_callbacks(server->callbacks);
     http2_require(nghttp2_option_new(&server->session_options));

@@ -10,6 +10,7 @@
 #include "grpc_server_internal.h"
 #include "grpc_wire.h"
 #include "mem.h"
+#include "threshold.h"
 
 /* A call moves forward only, and may skip to CALL_FINISHED. */
 enum call_state {
@@ -66,8 +67,13 @@ static void account(struct grpc_stream *stream) {
 
 static bool call_writable(const struct grpc_call *call) {
     const struct grpc_stream *stream = stream_of(call);
-    return !stream->connection->failed &&
-           byte_queue_peek(&stream->response.data).len < GRPC_WRITABLE_BYTES;
+    if (stream->connection->failed) return false;
+    const struct env *env = stream->connection->server->options.env;
+    if (byte_queue_peek(&stream->response.data).len <
+        threshold_value(env, THRESHOLD_GRPC_WRITABLE_BYTES, GRPC_WRITABLE_BYTES))
+        return true;
+    threshold_note(env, THRESHOLD_GRPC_WRITABLE_BYTES);
+    return false;
 }
 
 static bool call_congested(const struct grpc_call *call) {

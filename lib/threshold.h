@@ -1,0 +1,45 @@
+/* threshold.h - limits that select another code path, which a simulation can lower.
+ *
+ * A simulated table of twenty rows never reaches a limit of 80,000, so the code behind the limit
+ * would never run under faults. Each such limit is therefore read through threshold_value, and the
+ * code behind it calls threshold_note. A campaign picks small values, and checks the counts.
+ * FoundationDB's simulator varies its tuning parameters in the same way (Zhou et al. 2021, 4).
+ *
+ * A real node installs nothing, and uses the defaults. Only the event loop may call these. */
+#ifndef CAIRN_THRESHOLD_H
+#define CAIRN_THRESHOLD_H
+
+#include <stdint.h>
+
+struct env;
+
+/* Each is followed by the event that is counted. */
+enum threshold {
+    THRESHOLD_LOG_CACHE_BYTES,      /* payloads of the log are evicted, even unapplied ones */
+    THRESHOLD_ROW_LOCKS,            /* a range's lock table is full */
+    THRESHOLD_SMALL_RANGE_KEYS,     /* the collector goes by its estimate of the garbage */
+    THRESHOLD_COMMIT_PIECE_BYTES,   /* a commit is cut into pieces */
+    THRESHOLD_LARGE_COMMIT_BYTES,   /* a leader admits a commit against its budget */
+    THRESHOLD_ESCALATION_FEW_ROWS,  /* a repeated statement asks for a table lock */
+    THRESHOLD_ESCALATION_MANY_ROWS, /* a running statement asks for a table lock */
+    THRESHOLD_ETCD_WINDOW_WRITES,   /* a write waits at the gateway */
+    THRESHOLD_WATCHER_BYTES,        /* a new watcher is refused */
+    THRESHOLD_GRPC_WRITABLE_BYTES,  /* a call has too many unsent responses to be writable */
+    THRESHOLD_GRPC_BUFFERED_BYTES,  /* the buffers of all gRPC connections are full */
+    THRESHOLD_COUNT
+};
+
+struct thresholds {
+    uint64_t values[THRESHOLD_COUNT];  /* 0: the default */
+    uint64_t reached[THRESHOLD_COUNT]; /* calls of threshold_note */
+};
+
+/* `thresholds` is borrowed for the life of the env, and may be shared by the machines of one
+ * simulation. NULL restores the defaults. */
+void thresholds_install(struct env *env, struct thresholds *thresholds);
+
+uint64_t threshold_value(const struct env *env, enum threshold which, uint64_t default_value);
+/* Records that the code behind the threshold has run. */
+void threshold_note(const struct env *env, enum threshold which);
+
+#endif
