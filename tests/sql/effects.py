@@ -41,6 +41,10 @@ VOLATILE_WRAPPERS = {
     "set clause": f"{PL} SET search_path = public AS 'BEGIN RETURN @inner(x); END'",
     "handler": f"{PL} AS 'BEGIN RETURN @inner(x); EXCEPTION WHEN raise_exception THEN RETURN 0; END'",
     "execute": f"{PL} AS $$ BEGIN EXECUTE 'SELECT @inner($1)' INTO x USING x; RETURN x; END $$",
+    "output": "CREATE FUNCTION @name(INOUT x int) LANGUAGE plpgsql AS 'BEGIN x := @inner(x); END'",
+    "polymorphic": "CREATE FUNCTION @name(x anyelement) RETURNS anyelement LANGUAGE sql AS 'SELECT @inner(x)'",
+    "procedure": "CREATE PROCEDURE @name_p(INOUT x int) LANGUAGE sql AS 'SELECT @inner(x)'; "
+                 f"{PL} AS 'BEGIN CALL @name_p(x); RETURN x; END'",
 }
 STABLE_WRAPPERS = {
     "stable": f"{PL} STABLE AS 'BEGIN RETURN @inner(x); END'",
@@ -59,6 +63,8 @@ INSERT = "INSERT INTO t (id, v) VALUES (5, 50), (6, 60), (7, 70)"
 UPDATE = "UPDATE t SET v = v + 1"
 CHECK = "ALTER TABLE t ADD CHECK (@f(id) >= 0) NOT VALID"
 GENERATED = "TRUNCATE t; ALTER TABLE t ADD g int GENERATED ALWAYS AS (@f(id) + 0 * v) STORED"
+ROWS = ("CREATE FUNCTION pair(x int) RETURNS SETOF int LANGUAGE plpgsql "
+        "AS 'BEGIN RETURN NEXT @f(x); RETURN QUERY SELECT @f(x + 1); END'")
 # Definitions, then statements, around @f. In these places the number of calls does not depend on the volatility.
 ROW_PLACES = [
     ("", "SELECT id, @f(id), @f(id + 1) FROM t"),
@@ -91,9 +97,18 @@ ROW_PLACES = [
     (trigger("BEFORE DELETE", "IF @f(OLD.id) = 2 THEN RETURN NULL; END IF; RETURN OLD"), "DELETE FROM t"),
     (trigger("AFTER UPDATE", "PERFORM @f(NEW.id); RETURN NULL"), UPDATE),
     ("", "DO 'DECLARE r record; BEGIN FOR r IN SELECT id FROM t LOOP PERFORM @f(r.id); END LOOP; END'"),
+    (ROWS, "SELECT id, pair(id) FROM t"),
+    (ROWS, "SELECT id, y FROM t, pair(id) y"),
+    (ROWS, "SELECT id, y FROM u, pair(1) y"),
+    (ROWS, "SELECT pair(id), count(*) FROM t GROUP BY 1"),
+    (ROWS, "UPDATE t SET v = (SELECT sum(y) FROM pair(id) y)"),
+    ("CREATE FUNCTION changed() RETURNS SETOF t LANGUAGE sql AS 'UPDATE t SET v = @f(id) RETURNING *'",
+     "SELECT * FROM changed()"),
+    ("CREATE PROCEDURE work(INOUT x int) LANGUAGE sql AS 'SELECT x + sum(@f(id)) FROM t'", "CALL work(1)"),
 ]
 VOLATILE_PLACES = [
     ("", "SELECT @f(1), @f(1)"),
+    ("CREATE PROCEDURE put(x int) LANGUAGE sql AS 'INSERT INTO t VALUES (9, x)'", "CALL put(@f(1))"),
     ("", "SELECT id FROM t ORDER BY id LIMIT @f(2)"),
     ("", "SELECT id FROM t ORDER BY -id LIMIT 2 OFFSET @f(2)"),
     ("", "SELECT id FROM t ORDER BY id LIMIT @f(2) FOR UPDATE"),

@@ -34,6 +34,8 @@ class Player:
     def answers(self):
         objects = self.objects()
         calls = [f"SELECT {name}()" for name in named(objects, "fh")]
+        calls += [f"SELECT * FROM {name}()" for name in named(objects, "w")]
+        calls += [f"CALL {name}(NULL)" for name in named(objects, "o")]
         for name in named(objects, "tvm"):
             columns = ", ".join(["0", *parts(objects, name, "cke")])
             calls += [f"REFRESH MATERIALIZED VIEW {name}"] * (".m" in name)

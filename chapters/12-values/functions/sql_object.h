@@ -97,6 +97,9 @@ struct sql_objects {
     /* Calls `run` on a worker thread with a copy of `data`, waits, and copies it back. */
     enum status (*offload)(void *context, void (*run)(void *data), void *data, size_t size_bytes,
                            struct sql_error *error);
+    /* Any descriptor, as find_enum. */
+    enum status (*find_by_id)(void *context, uint64_t id, const struct sql_table **out,
+                              struct sql_error *error);
 };
 
 /* 0A000 if `objects` is NULL. */

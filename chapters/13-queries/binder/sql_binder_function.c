@@ -28,11 +28,17 @@ static enum status refuse_rows_below(struct binder *binder, const struct sql_exp
                             message);
 }
 
+static bool returns_record(const struct sql_expr *call) {
+    if (!sql_expr_returns_rows(call)) return false;
+    const RoutineDescriptor *routine = sql_expr_routine(call);
+    return routine ? routine->result_oid == SQL_RECORD_OID : call->call.function->column_count > 1;
+}
+
 enum status bind_check_rows(struct binder *binder, const struct sql_expr *call) {
     const struct block *block = binder->block;
     const char *clause = block->clause != NULL ? block->clause : block->no_rows;
     if (block->may_fan_out) clause = NULL;
-    if (sql_expr_returns_rows(call) && call->call.function->column_count > 1 && clause != in_from)
+    if (returns_record(call) && clause != in_from)
         return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "functions that return several columns are supported in FROM only");
     if (sql_expr_returns_rows(call) && clause != in_from)
@@ -66,13 +72,31 @@ static void add_columns(struct binder *binder, struct bound_relation *relation,
                         struct bound_column **columns, const struct sql_expr *call,
                         const char *name) {
     const struct sql_function *function = sql_expr_returns_rows(call) ? call->call.function : NULL;
+    const RoutineDescriptor *routine = sql_expr_routine(call);
+    if (routine && routine->n_outputs == 1 && routine->outputs[0]->name[0] != '\0')
+        name = routine->outputs[0]->name;
     if (function == NULL || function->columns == NULL) {
         add_column(binder, relation, columns, name, call->type);
         (*columns)[relation->column_count - 1].collation = sql_expr_collation(call);
         return;
     }
-    for (uint32_t i = 0; i < function->column_count; i++)
+    for (uint32_t i = 0; i < function->column_count; i++) {
         add_column(binder, relation, columns, function->columns[i].name, function->columns[i].type);
+        if (routine)
+            (*columns)[relation->column_count - 1] =
+                ((const struct stored_function *)function)->columns[i];
+    }
+}
+
+/* When the result table's columns change, aliases keep their old names. The aliases cannot be
+ * edited if they also cover other columns. */
+static void mention_result(struct binder *binder, const struct ast_from *from,
+                           const RoutineDescriptor *routine) {
+    if (!routine || routine->result_table == 0) return;
+    int position = from->calls.count == 1 && !from->ordinality ? from->alias_position : -1;
+    sql_build_mention(binder->build,
+                      (struct sql_mention){SQL_MENTION_RESULT, position, routine->result_table,
+                                           .name = from->alias ? NULL : routine->name});
 }
 
 static enum status bind_calls(struct binder *binder, const struct ast_from *from,
@@ -89,6 +113,7 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
         TRY(refuse_rows_below(binder, *bound,
                               "set-returning functions must appear at top level of FROM"));
         TRY(sql_build_output(binder->build, *bound, bound, binder->error));
+        mention_result(binder, from, sql_expr_routine(*bound));
         bool alias = from->alias != NULL && from->calls.count == 1;
         add_columns(binder, relation, &columns, *bound,
                     alias ? from->alias : bind_output_name(call));
@@ -152,6 +177,7 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     binder->block = around;
     block->select->visible_count = block->select->output_count;
     if (status == STATUS_OK) *out = bound_subquery_relation(binder, block->select, name);
-    out->scalar = relation.column_count == 1 && !record.fields;
+    out->scalar =
+        relation.column_count == 1 && !record.fields && !returns_record(relation.calls[0]);
     return status;
 }

@@ -312,9 +312,12 @@ enum status bind_group_key(struct binder *binder, const struct ast_expr *item, u
     int output = -1;
     struct sql_expr *expr = NULL;
     const char *outer = block->clause;
+    const struct sql_objects *objects = binder->build->objects;
     block->clause = "GROUP BY";
+    block->may_fan_out = !objects || feature_enabled(objects->features, FEATURE_LEVEL_6);
     enum status status = resolve_item(binder, item, "GROUP BY", true, &output, &expr);
     block->clause = outer;
+    block->may_fan_out = false;
     if (status != STATUS_OK) return status;
     if (output >= 0) {
         struct bound_output *found = &bound->outputs[output];

@@ -35,7 +35,8 @@ struct block {
     const char *no_columns; /* what columns are forbidden in; NULL: they are allowed */
     bool no_queries;        /* nor are queries allowed in `clause` */
     const char *no_rows;    /* what functions that return rows are forbidden in, besides `clause` */
-    bool may_fan_out;       /* they are allowed in `clause`, the only row of an INSERT */
+    /* they are allowed in `clause`: GROUP BY, or the only row of an INSERT */
+    bool may_fan_out;
     bool has_aggregates;
     uint32_t named_group_count; /* the groups after these follow from a primary key */
     bool inserts;               /* it holds ON CONFLICT and RETURNING of an INSERT */
@@ -166,6 +167,21 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
                               const struct sql_table *descriptor, struct sql_expr **args,
                               struct sql_expr **out) MUST_CHECK;
+/* What a call of a stored function points to. */
+struct stored_function {
+    struct sql_function function;
+    RoutineDescriptor routine;    /* with the actual types of this call */
+    struct bound_column *columns; /* routine.n_columns of them */
+};
+/* sql_binder_signature.c. Matches the arguments with the parameters. Replaces the polymorphic types
+ * in `routine`, and leaves only the inputs in `args`. NOT_FOUND as above. */
+enum status bind_signature(struct binder *binder, const struct ast_expr *call,
+                           RoutineDescriptor *routine, struct sql_expr **args,
+                           size_t *count) MUST_CHECK;
+/* Sets the columns of a function that returns rows. */
+enum status bind_result_columns(struct binder *binder, struct stored_function *stored) MUST_CHECK;
+enum status bind_procedure_call(struct binder *binder, const struct ast_expr *call,
+                                struct sql_expr **args, struct sql_expr **out) MUST_CHECK;
 /* The copy that a call names, with its schema; or NULL. */
 RoutineDescriptor *bind_find_copy(RoutineDescriptor *const *copies, uint32_t count,
                                   const struct ast_expr *call);

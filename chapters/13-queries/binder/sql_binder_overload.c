@@ -85,7 +85,7 @@ static enum status bind_better_match(struct binder *binder, const struct ast_exp
     const struct sql_table *stored;
     TRY(find_overload(binder, call, &stored));
     const RoutineDescriptor *routine = stored->routines[0];
-    if (routine->n_args < call->args.count) return STATUS_NOT_FOUND;
+    if (routine->procedure || routine->n_args < call->args.count) return STATUS_NOT_FOUND;
     for (uint32_t i = 0; i < count; i++)
         both[1].args[i] = sql_routine_type(routine->args[i]->type_oid);
     const struct sql_function_table table = {both, 2}, end = {0}, *tables[] = {&table, &end};
@@ -127,6 +127,7 @@ static enum status bind_in_schema(struct binder *binder, const struct ast_expr *
 enum status bind_find_call(struct binder *binder, const struct ast_expr *call, const char *name,
                            struct sql_expr **args, struct sql_call_options options,
                            struct sql_expr **out) {
+    if (call->of_procedure) return bind_procedure_call(binder, call, args, out);
     enum status status = has_user_schema(call) ? bind_in_schema(binder, call, args, out)
                                                : bind_better_match(binder, call, args, out);
     if (status != STATUS_NOT_FOUND) return status;

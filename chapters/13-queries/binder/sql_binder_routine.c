@@ -8,6 +8,7 @@
 #include "sql_parser.h"
 
 sql_scalar_function sql_routine_interpreter;
+sql_rows_function sql_routine_rows_interpreter;
 sql_prove_effects *sql_routine_prover;
 
 const char *sql_routine_key(struct arena *arena, const char *name) {
@@ -30,14 +31,9 @@ bool sql_trigger_uses_column(const TriggerDescriptor *trigger, uint32_t column_i
 
 /* ---- calls ----------------------------------------------------------------------------------- */
 
-struct stored_function {
-    struct sql_function function;
-    const RoutineDescriptor *routine;
-};
-
 const RoutineDescriptor *sql_expr_routine(const struct sql_expr *node) {
     if (node->kind != SQL_EXPR_CALL || !node->call.function->schema) return NULL;
-    return ((const struct stored_function *)node->call.function)->routine;
+    return &((const struct stored_function *)node->call.function)->routine;
 }
 
 static enum status run_routine(struct sql_eval_context *context, const struct sql_datum *args,
@@ -75,19 +71,10 @@ static enum status find_routine(struct binder *binder, const struct ast_expr *ca
 
 enum sql_type sql_routine_type(uint32_t oid) {
     enum sql_type type;
-    return sql_type_by_oid(oid, &type) ? type : SQL_TEXT; /* void is an empty text */
-}
-
-static bool accepts(struct binder *binder, const RoutineDescriptor *routine,
-                    struct sql_expr *const *args, size_t count) {
-    for (size_t i = 0; i < routine->n_args; i++) {
-        const RoutineArgument *arg = routine->args[i];
-        if (i < count ? !sql_can_cast(sql_build_type(binder->build, args[i]),
-                                      sql_routine_type(arg->type_oid), SQL_CAST_IMPLICIT)
-                      : arg->default_text[0] == '\0')
-            return false;
-    }
-    return count <= routine->n_args;
+    if (sql_type_by_oid(oid, &type)) return type;
+    for (type = SQL_ANYELEMENT; type <= SQL_ANYARRAY; type++)
+        if (sql_type_oid(type) == oid) return type;
+    return SQL_TEXT; /* void is an empty text */
 }
 
 static enum status bind_default_argument(struct binder *binder, const RoutineDescriptor *routine,
@@ -184,20 +171,23 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     RoutineDescriptor *routine = NULL;
     if (call->star || call->distinct || call->filter || call->over) return STATUS_NOT_FOUND;
     TRY(find_routine(binder, call, &routine, &descriptor));
-    if (!accepts(binder, routine, args, call->args.count)) return STATUS_NOT_FOUND;
+    struct stored_function *stored = ARENA_NEW(binder->arena, struct stored_function);
+    size_t given = call->args.count;
+    stored->routine = *routine;
+    routine = &stored->routine;
+    TRY(bind_signature(binder, call, routine, args, &given));
     if (descriptor && !binder->build->objects->find_routine) /* the caller allows no stored one */
         return sql_error_from_status(binder->error, STATUS_UNSUPPORTED);
     sql_error_clear(binder->error);
     if (descriptor && binder->default_of) TRY(check_late_name(binder, descriptor));
-    struct stored_function *stored = ARENA_NEW(binder->arena, struct stored_function);
     struct sql_function *function = &stored->function;
-    stored->routine = routine;
     *function = (struct sql_function){.name = routine->name,
                                       .schema = routine->schema,
                                       .result = sql_routine_type(routine->result_oid),
                                       .not_strict = !routine->strict,
                                       .volatility = (enum sql_volatility)routine->volatility,
                                       .scalar = run_routine};
+    if (sql_routine_returns_rows(routine)) TRY(bind_result_columns(binder, stored));
     uint32_t count = (uint32_t)routine->n_args;
     *out =
         sql_build_node(binder->build, SQL_EXPR_CALL, function->result, count + 1, call->position);
@@ -207,10 +197,10 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     TRY(add_enums(binder, &definition));
     (*out)->args[count] = definition_of(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
-        TRY(i < call->args.count ? sql_build_implicit(binder->build, args[i],
-                                                      sql_routine_type(routine->args[i]->type_oid),
-                                                      &(*out)->args[i], binder->error)
-                                 : bind_default_argument(binder, routine, i, &(*out)->args[i]));
+        TRY(i < given ? sql_build_implicit(binder->build, args[i],
+                                           sql_routine_type(routine->args[i]->type_oid),
+                                           &(*out)->args[i], binder->error)
+                      : bind_default_argument(binder, routine, i, &(*out)->args[i]));
     }
     if (descriptor) note_call(binder, call, descriptor);
     return STATUS_OK;

@@ -27,6 +27,9 @@ struct sql_mention {
         SQL_MENTION_LABEL,   /* a function's name before that of argument number `value` */
         SQL_MENTION_LITERAL, /* `value` is of an enum type, or of regclass or its kin */
         SQL_MENTION_OUTPUT,  /* where the alias of an output or function called `name` is missing */
+        /* the alias of a function that returns the rows of a relation; `name` is the function's if
+         * that alias is missing */
+        SQL_MENTION_RESULT,
     } kind;
     int position;
     uint64_t id; /* of the object's descriptor; 0: it has none */

@@ -104,6 +104,11 @@ const char *sql_object_name(const struct sql_table *object) {
     return object->kind == AST_FUNCTION ? object->routines[0]->name : object->name;
 }
 
+const char *sql_object_noun(const struct sql_table *object) {
+    return object->kind == AST_FUNCTION ? sql_routine_noun(object->routines[0]->procedure)
+                                        : sql_kind(object->kind)->name;
+}
+
 void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
                       const char *name) {
     if (schema) copy->schema = schema;

@@ -47,6 +47,8 @@ void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *s
                       const char *name);
 /* As statements write it. A function's descriptor has another name (sql_routine_key). */
 const char *sql_object_name(const struct sql_table *object);
+/* "table", "procedure" */
+const char *sql_object_noun(const struct sql_table *object);
 /* Adjusts keys and indexes after a column was inserted (1) or removed (-1) at `place`. */
 void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by);
 

@@ -9,7 +9,10 @@
 #include "sql_binder.h"
 #include "sql_routine.pb-c.h"
 
-enum { SQL_VOID_OID = 2278, SQL_TRIGGER_OID = 2279 };
+enum { SQL_RECORD_OID = 2249, SQL_VOID_OID = 2278, SQL_TRIGGER_OID = 2279 };
+
+/* The numbers are stored. */
+enum sql_parameter_mode { SQL_MODE_IN, SQL_MODE_OUT, SQL_MODE_INOUT, SQL_MODE_TABLE };
 
 /* The bits are stored. They are those of pg_trigger.tgtype. */
 enum sql_row_event { SQL_ON_INSERT = 1 << 2, SQL_ON_DELETE = 1 << 3, SQL_ON_UPDATE = 1 << 4 };
@@ -18,6 +21,8 @@ enum sql_row_event { SQL_ON_INSERT = 1 << 2, SQL_ON_DELETE = 1 << 3, SQL_ON_UPDA
  * packed RoutineDescriptor. This is set for the whole process, because index expressions are
  * evaluated without a session or a server. NULL: calls fail with 0A000. */
 extern sql_scalar_function sql_routine_interpreter;
+/* The same if sql_routine_returns_rows. */
+extern sql_rows_function sql_routine_rows_interpreter;
 
 /* What a self-contained function requires of the statement that calls it. For a trigger's function
  * `table` and `trigger` are given, and without `routine` the question is about its condition. May
@@ -44,6 +49,13 @@ const char *sql_routine_key(struct arena *arena, const char *name);
 const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id);
 /* Of an argument or a result. */
 enum sql_type sql_routine_type(uint32_t oid);
+/* Inputs and outputs in the order of their declaration. NULL after the last. */
+RoutineArgument *sql_routine_parameter(const RoutineDescriptor *routine, size_t position);
+/* False if a call yields exactly one scalar. A procedure returns one row of outputs, or no row. */
+bool sql_routine_returns_rows(const RoutineDescriptor *routine);
+static inline const char *sql_routine_noun(bool is_procedure) {
+    return is_procedure ? "procedure" : "function";
+}
 /* Is the column in its UPDATE OF or its WHEN? */
 bool sql_trigger_uses_column(const TriggerDescriptor *trigger, uint32_t column_id);
 /* The function that the node calls; NULL unless it is a call of a stored one. */

@@ -70,12 +70,20 @@ enum ast_grant_target {
     AST_ON_FUNCTIONS /* one is named by its sql_routine_key */
 };
 
+/* Which of the words ROUTINE, FUNCTION and PROCEDURE a statement has. */
+enum ast_routine_class { AST_ANY_ROUTINE, AST_ONLY_FUNCTION, AST_ONLY_PROCEDURE };
+
+static inline bool ast_class_includes(enum ast_routine_class written, bool is_procedure) {
+    return written != (is_procedure ? AST_ONLY_FUNCTION : AST_ONLY_PROCEDURE);
+}
+
 enum ast_member_option { AST_MEMBER_UNSPECIFIED, AST_MEMBER_FALSE, AST_MEMBER_TRUE };
 
 /* GRANT and REVOKE. */
 struct ast_grant {
     bool revoke;
     enum ast_grant_target target;
+    enum ast_routine_class routines;
     struct ast_names granted;  /* privileges (none: ALL), or roles */
     bool in_schemas;           /* ALL TABLES IN SCHEMA: the objects are schemas */
     bool defaults;             /* ALTER DEFAULT PRIVILEGES: likewise; none stands for all */

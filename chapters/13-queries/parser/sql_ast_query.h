@@ -89,6 +89,7 @@ struct ast_expr {
     bool negated;         /* IS NOT ..., NOT IN, NOT BETWEEN */
     bool symmetric;       /* BETWEEN SYMMETRIC */
     bool is_plain_call;   /* written as name(...), unlike TRIM or AT TIME ZONE */
+    bool of_procedure;    /* the call of a CALL statement */
     bool star, distinct;  /* count(*), count(DISTINCT x) */
     bool within;          /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
     bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` has but the order */

@@ -197,12 +197,19 @@ static enum ast_grant_target plural_target(struct parser *parser, bool defaults)
     return AST_ON_TABLE;
 }
 
+static enum ast_routine_class routine_class(struct parser *parser, bool plural) {
+    if (parser_at_word(parser, plural ? "functions" : "function")) return AST_ONLY_FUNCTION;
+    if (parser_at_word(parser, plural ? "procedures" : "procedure")) return AST_ONLY_PROCEDURE;
+    return AST_ANY_ROUTINE;
+}
+
 /* After ON. A word is a kind of object only if a name follows it. */
 static void grant_target(struct parser *parser, struct ast_grant *grant) {
     int position = parser_position(parser);
     grant->target = AST_ON_TABLE;
-    if (parser_accept(parser, KW_ALL)) {
-        grant->in_schemas = true;
+    grant->in_schemas = parser_accept(parser, KW_ALL);
+    grant->routines = routine_class(parser, grant->in_schemas);
+    if (grant->in_schemas) {
         grant->target = plural_target(parser, false);
         parser_expect(parser, KW_IN);
         parser_expect(parser, KW_SCHEMA);
@@ -213,7 +220,8 @@ static void grant_target(struct parser *parser, struct ast_grant *grant) {
             grant->target = AST_ON_SCHEMA;
         else if (parser_accept_word(parser, "database"))
             grant->target = AST_ON_DATABASE;
-        else if (parser_accept_word(parser, "function") || parser_accept_word(parser, "routine"))
+        else if (parser_accept_word(parser, "function") || parser_accept_word(parser, "routine") ||
+                 parser_accept_word(parser, "procedure"))
             grant->target = AST_ON_FUNCTIONS;
         else
             parser_refuse_word(parser, position, "a privilege on a");

@@ -183,9 +183,8 @@ struct aggregates {
     uint32_t count;
 };
 
-/* Two calls with volatile arguments are computed separately, even if they look alike. */
-static bool is_same_aggregate(const struct planner *planner, const struct sql_expr *a,
-                              const struct sql_expr *b) {
+bool planner_same_call(const struct planner *planner, const struct sql_expr *a,
+                       const struct sql_expr *b) {
     return planner_same(planner, a, b) && (a->position == b->position || !sql_expr_is_volatile(a));
 }
 
@@ -199,7 +198,7 @@ static void collect_aggregates(struct planner *planner, struct sql_expr *expr,
         return;
     }
     for (uint32_t i = 0; i < list->count; i++) {
-        if (is_same_aggregate(planner, list->items[i], expr)) return;
+        if (planner_same_call(planner, list->items[i], expr)) return;
     }
     ARENA_GROW(planner->arena, list->items, list->count);
     list->items[list->count++] = expr;
@@ -223,7 +222,7 @@ static struct sql_expr *over_aggregate(struct planner *planner, const struct sql
     if (!planner_step(planner, 1)) return sql_expr_copy(planner->arena, expr);
     if (key >= 0) return planner_column(planner, plan, (uint32_t)key);
     for (uint32_t i = 0; i < aggregates->count && expr->kind == SQL_EXPR_AGGREGATE; i++) {
-        if (!is_same_aggregate(planner, aggregates->items[i], expr)) continue;
+        if (!planner_same_call(planner, aggregates->items[i], expr)) continue;
         return planner_column(planner, plan, plan->aggregate.group_count + i);
     }
     (void)EXPECTED(expr->kind != SQL_EXPR_COLUMN && expr->kind != SQL_EXPR_AGGREGATE);
@@ -273,6 +272,8 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     plan->columns = columns;
     plan->column_count = count;
     if (select->sorted_inputs) planner_order_groups(planner, input, plan);
+    plan->left = planner_output_rows(planner, plan->left, node->groups, node->group_count);
+    plan->depth = plan->left->depth + 1;
     if (select->sets) planner_expand_sets(planner, plan, aggregates->items);
     planner_estimate(plan);
     return plan;

@@ -258,6 +258,9 @@ struct sql_expr *planner_row_count(struct planner *planner, int64_t count);
 bool planner_has_outer(struct sql_expr *expr);
 bool planner_has_query(struct sql_expr *expr);
 bool planner_has_rows(struct sql_expr *expr);
+/* Two volatile calls are computed separately, even if they look alike. */
+bool planner_same_call(const struct planner *planner, const struct sql_expr *a,
+                       const struct sql_expr *b);
 /* May it be computed more or less often without anybody noticing? NULL may. */
 bool planner_may_repeat(struct sql_expr *expr);
 /* May it also stand in several places of a plan? Not if it asks a query with values: that might

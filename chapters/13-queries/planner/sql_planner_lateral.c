@@ -97,7 +97,7 @@ static struct sql_expr *take_calls(struct planner *planner, struct sql_expr *exp
         expr->args[i] = take_calls(planner, expr->args[i], input, calls, count);
     if (!sql_expr_returns_rows(expr)) return expr;
     uint32_t at = 0;
-    while (at < *count && !planner_same(planner, (*calls)[at], expr))
+    while (at < *count && !planner_same_call(planner, (*calls)[at], expr))
         at++;
     if (at == *count) {
         ARENA_GROW(planner->arena, *calls, *count);

@@ -32,6 +32,8 @@ static bool can_drive(const struct bound_select *select, const struct planned *i
     if (select->sets || select->distinct_on_count > select->order_count) return false;
     for (uint32_t i = 0; i < select->output_count; i++)
         if (planner_has_rows(select->outputs[i].expr)) return false;
+    for (uint32_t i = 0; i < select->group_count; i++)
+        if (planner_has_rows(select->groups[i])) return false;
     for (const struct sql_plan *plan = input->plan; plan; plan = plan->left)
         if (plan->kind == SQL_PLAN_DISTINCT) return false; /* it keeps no order if it spills */
     return true;

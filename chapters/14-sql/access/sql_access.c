@@ -19,7 +19,7 @@ static const DatabaseDescriptor *current_database(const struct sql_context *cont
 }
 
 static enum status deny_object(const struct sql_table *object, struct sql_error *error) {
-    return deny(sql_kind(object->kind)->name, sql_object_name(object), error);
+    return deny(sql_object_noun(object), sql_object_name(object), error);
 }
 
 /* ---- the snapshot and the present ------------------------------------------------------------ */

@@ -198,6 +198,10 @@ static enum status collect(struct collector *c) {
         for (size_t i = 0; i < routine->n_args; i++)
             add_type(c, sql_routine_type(routine->args[i]->type_oid));
         add_type(c, sql_routine_type(routine->result_oid));
+        for (size_t i = 0; i < routine->n_outputs; i++)
+            add_type(c, sql_routine_type(routine->outputs[i]->type_oid));
+        if (routine->result_table != 0)
+            add(c, sql_whole(routine->result_table), SQL_DEPENDS_NORMAL);
         add_objects(c, routine->uses, routine->n_uses, SQL_DEPENDS_WEAK);
     }
     for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */

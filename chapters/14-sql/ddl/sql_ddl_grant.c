@@ -11,7 +11,7 @@ enum { GRANTS_MAX = 1000 };
 
 struct ddl_object ddl_object_of(const struct sql_table *table) {
     return (struct ddl_object){
-        sql_acl_target(table), sql_kind(table->kind)->name, table->name, table->acl, table, NULL};
+        sql_acl_target(table), sql_object_noun(table), table->name, table->acl, table, NULL};
 }
 
 struct ddl_object ddl_object_of_database(struct ddl *ddl, const DatabaseDescriptor *database) {
@@ -156,6 +156,11 @@ static enum status change_grants(struct ddl *ddl, struct ddl_object object) {
     return ddl_save_object(ddl, &object);
 }
 
+static bool is_of_class(const struct ddl *ddl, const struct sql_table *object) {
+    return object->kind != AST_FUNCTION ||
+           ast_class_includes(ddl->statement->grant->routines, object->routines[0]->procedure);
+}
+
 static enum status change_all_in(struct ddl *ddl, const char *schema) {
     struct sql_catalog_tables all;
     /* Reports an unknown grantee even if the schema is empty. */
@@ -164,7 +169,7 @@ static enum status change_all_in(struct ddl *ddl, const char *schema) {
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
         enum ast_grant_target target = sql_acl_target(table);
-        if (target == ddl->statement->grant->target &&
+        if (target == ddl->statement->grant->target && is_of_class(ddl, table) &&
             (target != AST_ON_TABLE || sql_is_relation(table)))
             TRY(change_grants(ddl, ddl_object_of(table)));
     }
@@ -185,6 +190,9 @@ static enum status change_named(struct ddl *ddl, const struct ast_relation *name
     }
     if (statement->target == AST_ON_FUNCTIONS) {
         enum status status = ddl_find(ddl, named, &table);
+        if (status == STATUS_OK && !is_of_class(ddl, table))
+            return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not a %s",
+                                 named->name, sql_routine_noun(!table->routines[0]->procedure));
         if (status == STATUS_OK && table->kind == AST_FUNCTION)
             return change_grants(ddl, ddl_object_of(table));
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;

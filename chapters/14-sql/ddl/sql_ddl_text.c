@@ -109,22 +109,40 @@ static const char *column_aliases(const struct editor *editor, const char *const
     return needed[0] == '\0' ? "" : arena_printf(editor->arena, "%s)", needed);
 }
 
+/* Passes [[AS] alias [(columns)]] from *at on, and returns the new column aliases. */
+static const char *read_aliases(const struct editor *editor, bool has_alias, size_t *at,
+                                const char **alias) {
+    const struct sql_token *tokens = editor->tokens;
+    const char **known = ARENA_ARRAY(editor->arena, const char *, editor->before->column_count);
+    for (uint32_t i = 0; i < editor->before->column_count; i++)
+        known[i] = editor->before->columns[i].name;
+    *at += has_alias && tokens[*at].keyword == KW_AS;
+    if (has_alias) *alias = tokens[(*at)++].name;
+    if (has_alias && tokens[*at].self == '(') {
+        for (uint32_t i = 0; tokens[*at].self != ')'; *at += 2)
+            known[i++] = tokens[*at + 1].name;
+        (*at)++;
+    }
+    return column_aliases(editor, known);
+}
+
+/* f(x) becomes f(x) AS f(a, b). `alias` is NULL if the text has one. */
+static void edit_result(struct editor *editor, const char *alias) {
+    size_t at = editor->at;
+    const char *columns = read_aliases(editor, alias == NULL, &at, &alias);
+    if (columns[0] != '\0' || at > editor->at + 2)
+        replace(editor, editor->at, at,
+                arena_printf(editor->arena, "%sAS %s%s", at == editor->at ? " " : "",
+                             sql_quote_name(editor->arena, alias), columns));
+}
+
 /* Replaces [TABLE] [ONLY] schema.table [*] [[AS] alias [(columns)]], at the name. */
 static void edit_from(struct editor *editor, bool has_alias) {
     const struct sql_token *tokens = editor->tokens;
-    const char **known = ARENA_ARRAY(editor->arena, const char *, editor->before->column_count);
     size_t first = editor->at, at = end_of_name(editor);
-    for (uint32_t i = 0; i < editor->before->column_count; i++)
-        known[i] = editor->before->columns[i].name;
     at += slice_equal(tokens[at].source, SLICE_LITERAL("*"));
-    at += has_alias && tokens[at].keyword == KW_AS;
-    const char *alias = has_alias ? tokens[at++].name : table_alias(editor);
-    if (has_alias && tokens[at].self == '(') {
-        for (uint32_t i = 0; tokens[at].self != ')'; at += 2)
-            known[i++] = tokens[at + 1].name;
-        at++;
-    }
-    const char *text = new_name(editor), *columns = column_aliases(editor, known);
+    const char *alias = has_alias ? NULL : table_alias(editor);
+    const char *text = new_name(editor), *columns = read_aliases(editor, has_alias, &at, &alias);
     if (columns[0] != '\0' || strcmp(alias, editor->after->name) != 0)
         text = arena_printf(editor->arena, "%s %s%s", text, sql_quote_name(editor->arena, alias),
                             columns);
@@ -224,6 +242,8 @@ static enum status edit_token(struct editor *editor) {
             edit_from(editor, mention->name == NULL);
         else if (mention->kind == SQL_MENTION_NAME)
             replace(editor, at, end_of_name(editor), new_name(editor));
+        else if (mention->kind == SQL_MENTION_RESULT)
+            edit_result(editor, mention->name);
         else if (mention->kind == SQL_MENTION_LABEL)
             edit_argument(editor, mention->value.integer);
         else if (editor->tokens[at].kind == TOKEN_STRING && sql_type_enum(mention->value.type))

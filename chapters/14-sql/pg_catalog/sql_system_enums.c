@@ -45,6 +45,9 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
     enum sql_type type;
     if (oid == SQL_VOID_OID) return "void";
     if (oid == SQL_TRIGGER_OID) return "trigger";
+    if (oid == SQL_RECORD_OID) return "record";
+    if (sql_type_is_pseudo(sql_routine_type(oid)))
+        return sql_type_info(sql_routine_type(oid))->name;
     const struct system_relation *relation = system_find_row_type(system, oid);
     if (relation) {
         bool visible = system_is_row_type_visible(system, relation);

@@ -119,7 +119,7 @@ static const struct system_table standard[] = {
      system_list_nothing},
     {13103, "parameters",
      "specific_catalog name, specific_schema, specific_name, ordinal_position int4, "
-     "parameter_mode varchar=IN, +is_result=NO, +as_locator=NO, parameter_name name, "
+     "parameter_mode varchar, +is_result=NO, +as_locator=NO, parameter_name name, "
      "data_type varchar, " MODIFIERS("") "udt_catalog name, udt_schema, udt_name, " SCOPE
      "+dtd_identifier name, parameter_default varchar",
      system_list_nothing},

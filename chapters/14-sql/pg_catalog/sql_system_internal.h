@@ -99,8 +99,6 @@ bool system_type_by_value(const struct sql_type_info *type);
 const char *system_type_alignment(const struct sql_type_info *type);
 const char *system_type_storage(const struct sql_type_info *type);
 
-/* The OID of a relation's row type; its array type has the next one. 0: it has none. */
-uint32_t system_row_type(const struct system_relation *relation);
 /* By the OID of the row type or of its array type. NULL if there is none. */
 const struct system_relation *system_find_row_type(const struct sql_system *system, uint32_t oid);
 bool system_is_row_type_visible(const struct sql_system *system,

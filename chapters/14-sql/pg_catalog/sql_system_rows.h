@@ -69,6 +69,8 @@ enum status system_about(struct sql_context *context, uint32_t oid, struct sql_s
 const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid);
 /* By the OID of the type or of its array type. NULL if there is none. */
 const struct sql_table *system_find_type(const struct sql_system *system, uint32_t oid);
+/* The OID of a relation's row type; its array type has the next one. 0: it has none. */
+uint32_t system_row_type(const struct system_relation *relation);
 uint32_t system_schema_oid(const struct sql_system *system, const char *schema);
 /* 0: there is none. */
 uint32_t system_function_oid(const char *name);

@@ -238,6 +238,7 @@ static enum status want_mentioned(struct loader *loader, const struct sql_table 
         want(loader, table->columns[i].sequence_id);
     for (uint32_t i = 0; i < table->enum_count; i++)
         want(loader, sql_table_id(table->enums[i].type));
+    if (table->kind == AST_FUNCTION) want(loader, table->routines[0]->result_table);
     return STATUS_OK;
 }
 

@@ -341,7 +341,8 @@ void system_add_function(struct system_rows *rows, uint32_t oid,
         text(function->window ? "w" : "f"), truth(false), truth(!function->not_strict),
         truth(function->rows != NULL), text(volatilities[function->volatility]), text("s"),
         number(function->arg_count), number(0), number(result_oid(function)), text(args),
-        text(NULL), text(NULL), text(function->name), text(NULL), text(NULL), text(NULL));
+        text(NULL), text(NULL), text(NULL), text(NULL), text(function->name), text(NULL),
+        text(NULL), text(NULL));
 }
 
 /* Without the operators, and without the binder's own functions, whose names are in upper case. */
@@ -396,8 +397,8 @@ static const struct system_table tables[] = {
      "oid oid, proname name, pronamespace oid, proowner, prolang, procost float4, "
      "prorows, provariadic oid, prosupport regproc=0, prokind char, prosecdef bool, "
      "proleakproof=f, proisstrict, proretset, provolatile char, proparallel, pronargs int2, "
-     "pronargdefaults, prorettype oid, proargtypes oidvector, proallargtypes _oid=NULL, "
-     "proargmodes _char=NULL, proargnames _text, proargdefaults pg_node_tree, "
+     "pronargdefaults, prorettype oid, proargtypes oidvector, proallargtypes _oid, "
+     "proargmodes _char, proargnames _text, proargdefaults pg_node_tree, "
      "protrftypes _oid=NULL, prosrc text, probin=NULL, prosqlbody pg_node_tree, "
      "proconfig _text, proacl _aclitem",
      list_functions},

@@ -101,13 +101,23 @@ static enum status find_routine(void *arg, const char *schema, const char *key,
     return status == STATUS_OK && (*out)->kind != AST_FUNCTION ? STATUS_NOT_FOUND : status;
 }
 
+static enum status find_by_id(void *arg, uint64_t id, const struct sql_table **out,
+                              struct sql_error *error) {
+    struct sql_catalog_view *view = &((struct sql_session *)arg)->context.catalog;
+    struct sql_catalog_pins *pins = view->pins;
+    if (!pins) view->pins = &view->used;
+    enum status status = sql_catalog_view_find_id(view, id, out, error);
+    view->pins = pins;
+    return status;
+}
+
 static enum status offload(void *arg, void (*run)(void *data), void *data, size_t size_bytes,
                            struct sql_error *error) {
     return sql_offload(&((struct sql_session *)arg)->context, run, data, size_bytes, error);
 }
 
 struct sql_objects sql_session_objects(struct sql_session *session) {
-    return (struct sql_objects){session,      answer,
-                                find_enum,    session->context.server->options.features,
-                                find_routine, offload};
+    return (struct sql_objects){
+        session,      answer,  find_enum, session->context.server->options.features,
+        find_routine, offload, find_by_id};
 }

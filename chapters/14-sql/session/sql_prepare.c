@@ -129,6 +129,11 @@ enum status sql_describe_plan(struct sql_session *session, struct sql_prepared *
     return bind_planned(session, prepared, prepared->statement, error);
 }
 
+enum status sql_describe_as(struct sql_session *session, struct sql_prepared *prepared,
+                            const struct ast_statement *query, struct sql_error *error) {
+    return bind_planned(session, prepared, query, error);
+}
+
 enum status sql_describe_copy(struct sql_session *session, struct sql_prepared *prepared,
                               struct sql_error *error) {
     TRY(bind_planned(session, prepared, prepared->statement, error));

@@ -28,6 +28,9 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
 
 sql_describe sql_describe_plan, sql_describe_copy, sql_describe_explain, sql_describe_index,
     sql_describe_declare, sql_describe_execute, sql_describe_fetch;
+/* For a statement that is executed as this query, by sql_command_plan. */
+enum status sql_describe_as(struct sql_session *session, struct sql_prepared *prepared,
+                            const struct ast_statement *query, struct sql_error *error) MUST_CHECK;
 /* Sets the result to text columns. The list ends with NULL; the names must outlive the binding. */
 void sql_describe_texts(struct sql_prepared *prepared, const char *const *names);
 

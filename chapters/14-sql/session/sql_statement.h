@@ -17,7 +17,7 @@ enum status sql_statement_run(struct sql_session *session,
                               const struct sql_execution_request *request, bool *suspended,
                               char *tag, struct sql_error *error) MUST_CHECK;
 
-sql_run_command sql_command_plan, sql_command_copy, sql_command_execute;
+sql_run_command sql_command_copy, sql_command_execute;
 
 /* Give to the sink; a row given out ends the time for retries. */
 enum status sql_give_columns(struct sql_context *context, const struct sql_prepared *prepared,

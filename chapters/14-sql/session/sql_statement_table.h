@@ -55,6 +55,9 @@ struct sql_statement_kind {
     const char *(*writes_as)(const struct ast_statement *statement); /* its name in 25006 */
 };
 
+/* Runs prepared->plan, for the kinds that are SQL_PLANNED. */
+sql_run_command sql_command_plan;
+
 /* A kind that has no row gets one that refuses it with 0A000. */
 const struct sql_statement_kind *sql_statement_kind(const struct ast_statement *statement);
 /* Does its kind have any of these flags? */

@@ -200,7 +200,8 @@ static enum status run_return(struct pl_frame *frame, const struct pl_statement 
     const struct pl_value *record = returns_row ? pl_record_of(frame, statement->query) : NULL;
     if (record) frame->result = *record;
     if (!record && statement->query)
-        TRY(pl_evaluate(frame, statement->query, &frame->result.datum));
+        TRY(frame->rows ? pl_return_next(frame, statement)
+                        : pl_evaluate(frame, statement->query, &frame->result.datum));
     frame->flow = PL_RETURNED;
     return STATUS_OK;
 }
@@ -264,6 +265,9 @@ static enum status execute(struct pl_frame *frame, const struct pl_statement *st
                                      [PL_EXIT] = run_jump,
                                      [PL_CONTINUE] = run_jump,
                                      [PL_RETURN] = run_return,
+                                     [PL_RETURN_NEXT] = pl_return_next,
+                                     [PL_RETURN_QUERY] = pl_return_query,
+                                     [PL_CALL] = pl_call,
                                      [PL_RAISE] = pl_raise,
                                      [PL_ASSERT] = pl_assert,
                                      [PL_PERFORM] = run_perform,
@@ -296,8 +300,11 @@ void pl_frame_init(struct pl_frame *frame, struct pl_function *function,
 
 enum status pl_run(struct pl_frame *frame) {
     const struct pl_program *program = &frame->function->program;
+    if (program->result == PL_OUTPUTS) TRY(pl_begin_outputs(frame));
     enum status status = execute(frame, program->block);
-    if (status == STATUS_OK && frame->flow != PL_RETURNED && program->result != PL_VOID)
+    if (status == STATUS_OK && program->result == PL_OUTPUTS)
+        status = pl_end_outputs(frame);
+    else if (status == STATUS_OK && frame->flow != PL_RETURNED && program->result != PL_VOID)
         status = sql_error_set(frame->error, "2F005", "control reached end of %s without RETURN",
                                program->result == PL_VALUE ? "function" : "trigger procedure");
     if (status != STATUS_OK) pl_locate_error(frame);

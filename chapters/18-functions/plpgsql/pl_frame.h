@@ -35,6 +35,18 @@ struct pl_value {
     struct sql_datum *fields; /* NULL: the record is NULL */
 };
 
+/* The rows that a function returns. The caller owns the arena. */
+struct pl_rows {
+    struct arena *arena;
+    size_t width;
+    struct pl_row *first, *last;
+};
+
+struct pl_row {
+    struct pl_row *next;
+    struct sql_datum values[]; /* one for each of the routine's `columns` */
+};
+
 enum pl_flow { PL_GO_ON, PL_LEAVE, PL_REPEAT, PL_RETURNED };
 
 struct pl_frame {
@@ -46,7 +58,8 @@ struct pl_frame {
     size_t live_bytes;            /* of `values`, when it was last compacted */
     struct pl_value *slots;
     struct pl_value result;
-    uint64_t epoch; /* the context's, when the call began */
+    struct pl_rows *rows; /* instead of `result`, if sql_routine_returns_rows */
+    uint64_t epoch;       /* the context's, when the call began */
     uint64_t row_count;
     enum pl_flow flow;
     const struct pl_statement *destination; /* of PL_LEAVE and PL_REPEAT */
@@ -126,5 +139,16 @@ pl_step pl_raise, pl_assert, pl_get_diagnostics;
 void pl_add_context(struct sql_error *error, const char *line);
 /* Adds the function and the line of frame->failed. */
 void pl_locate_error(struct pl_frame *frame);
+
+/* ---- rows and outputs: pl_results.c ---------------------------------------------------------- */
+
+pl_step pl_return_next, pl_return_query, pl_call;
+/* Converts and copies a row to frame->rows. `values` NULL: all NULLs. */
+enum status pl_add_row(struct pl_frame *frame, const struct sql_datum *values) MUST_CHECK;
+/* Before and after the body, if the result is PL_OUTPUTS. */
+enum status pl_begin_outputs(struct pl_frame *frame) MUST_CHECK;
+enum status pl_end_outputs(struct pl_frame *frame) MUST_CHECK;
+/* May a body in SQL return this type for the declared one? */
+bool pl_sql_may_return(enum sql_type type, enum sql_type declared);
 
 #endif

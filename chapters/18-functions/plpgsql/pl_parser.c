@@ -131,6 +131,19 @@ const struct pl_variable *pl_find_variable(const struct pl_variable *scope, cons
     return NULL;
 }
 
+struct pl_target pl_target_of(struct arena *arena, const struct pl_variable *scope,
+                              const struct ast_expr *name) {
+    struct pl_target target = {0};
+    if (name->kind == AST_PARAM)
+        target.variable =
+            pl_find_variable(scope, NULL, arena_printf(arena, "$%u", name->param_number));
+    if (name->kind != AST_COLUMN) return target;
+    if (!name->schema) target.variable = pl_find_variable(scope, name->table, name->name);
+    if (target.variable || !name->table) return target;
+    return (struct pl_target){pl_find_variable(scope, name->schema, name->table),
+                              .field = name->name};
+}
+
 static struct pl_variable *add_name(struct pl_parser *pl, struct pl_variable variable) {
     variable.outer = pl->scope;
     struct pl_variable *added = arena_dup(pl->sql.arena, &variable, sizeof variable);
@@ -267,17 +280,38 @@ void pl_parse_declarations(struct pl_parser *pl, struct pl_statement *block) {
 
 /* ---- the body -------------------------------------------------------------------------------- */
 
+static struct pl_variable *declare_parameter(struct pl_parser *pl, const RoutineArgument *parameter,
+                                             size_t position) {
+    struct pl_variable *numbered = pl_declare(pl, arena_printf(pl->sql.arena, "$%zu", position + 1),
+                                              pl->program->routine->name);
+    if (parameter->name[0] != '\0') add_name(pl, *numbered)->name = parameter->name;
+    return numbered;
+}
+
+/* An INOUT parameter has the slot of its input. */
+static void declare_outputs(struct pl_parser *pl) {
+    const RoutineDescriptor *routine = pl->program->routine;
+    uint32_t *slots = ARENA_ARRAY(pl->sql.arena, uint32_t, routine->n_outputs + 1);
+    pl->program->output_slots = slots;
+    for (size_t i = 0; i < routine->n_outputs; i++) {
+        const RoutineArgument *output = routine->outputs[i];
+        slots[i] = pl->program->slot_count;
+        for (uint32_t input = 0; input < routine->n_args; input++)
+            if (routine->args[input]->position == output->position) slots[i] = input;
+        if (output->mode != SQL_MODE_INOUT)
+            declare_parameter(pl, output, output->position)->output = output;
+    }
+}
+
 static void declare_implicit(struct pl_parser *pl) {
     static const char *const of_triggers[] = {
         "new",      "old",        "tg_name",       "tg_when",         "tg_level", "tg_op",
         "tg_relid", "tg_relname", "tg_table_name", "tg_table_schema", "tg_nargs", "tg_argv"};
     const RoutineDescriptor *routine = pl->program->routine;
-    for (size_t i = 0; i < routine->n_args; i++) {
-        struct pl_variable arg =
-            *pl_declare(pl, arena_printf(pl->sql.arena, "$%zu", i + 1), routine->name);
-        arg.name = routine->args[i]->name;
-        if (arg.name[0] != '\0') (void)add_name(pl, arg);
-    }
+    bool numbers_outputs = routine->plpgsql && routine->n_outputs > 0;
+    for (size_t i = 0; i < routine->n_args; i++)
+        (void)declare_parameter(pl, routine->args[i],
+                                numbers_outputs ? routine->args[i]->position : i);
     bool is_condition = pl->program->result == PL_TRIGGER_CONDITION;
     (void)pl_declare(pl, routine->plpgsql ? "found" : "", routine->name);
     for (size_t i = 0; pl->program->result >= PL_TRIGGER_ROW && i < ARRAY_LEN(of_triggers); i++)
@@ -297,6 +331,7 @@ static void parse_options(struct pl_parser *pl) {
 }
 
 static const struct pl_statement *parse_plpgsql(struct pl_parser *pl) {
+    declare_outputs(pl);
     parse_options(pl);
     if (!pl_at(pl, " << declare begin ")) parser_syntax_error(&pl->sql);
     const struct pl_statement *block = pl_parse_statement(pl);
@@ -316,7 +351,9 @@ static enum status parse_sql(struct pl_parser *pl, struct slice body) {
     for (size_t i = 0; i < script.count; i++) {
         struct pl_statement *statement = ARENA_NEW(pl->sql.arena, struct pl_statement);
         bool returns = i + 1 == script.count && pl->program->result != PL_VOID;
-        statement->kind = returns ? PL_RETURN : PL_PERFORM;
+        statement->kind = !returns                            ? PL_PERFORM
+                          : pl->program->result == PL_OUTPUTS ? PL_RETURN_QUERY
+                                                              : PL_RETURN;
         statement->line = (int)i + 1;
         statement->query = add_query(pl, script.statements[i]);
         PL_APPEND(pl, block->body.items, block->body.count, statement);
@@ -343,12 +380,16 @@ enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
     struct slice body = slice_of_string(routine->body);
     struct pl_parser pl = {
         .sql = {.arena = arena, .error = error}, .grammar = grammar, .program = out, .line = 1};
-    *out = (struct pl_program){.routine = routine, .self_contained = true};
+    *out = (struct pl_program){.routine = routine,
+                               .self_contained = !sql_routine_returns_rows(routine)};
     out->enums = enums_of(arena, routine);
     out->result = routine->result_oid == SQL_VOID_OID      ? PL_VOID
                   : routine->result_oid == SQL_TRIGGER_OID ? PL_TRIGGER_ROW
                   : routine->id == 0                       ? PL_TRIGGER_CONDITION
                                                            : PL_VALUE;
+    bool has_outputs =
+        routine->plpgsql ? routine->n_outputs > 0 : routine->result_oid == SQL_RECORD_OID;
+    if (routine->returns_set || has_outputs) out->result = PL_OUTPUTS;
     TRY(sql_text_check(body, error));
     sql_lexer_init(&pl.sql.lexer, arena, body);
     declare_implicit(&pl);

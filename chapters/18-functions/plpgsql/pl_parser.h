@@ -53,7 +53,7 @@ typedef void pl_parse_rest(struct pl_parser *pl, struct pl_statement *statement)
 pl_parse_rest pl_parse_raise, pl_parse_assert, pl_parse_diagnostics, pl_parse_return,
     pl_parse_perform, pl_parse_execute;
 /* These begin at the first token. */
-pl_parse_rest pl_parse_assignment, pl_parse_sql;
+pl_parse_rest pl_parse_assignment, pl_parse_sql, pl_parse_call;
 /* USING x, y; each ends at one of the tokens. */
 void pl_parse_using(struct pl_parser *pl, struct pl_statement *statement, const char *tokens);
 /* After SQLSTATE, or at the name of a condition. */

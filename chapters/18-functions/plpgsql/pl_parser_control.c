@@ -227,8 +227,9 @@ static struct form choose_form(struct pl_parser *pl) {
         return (struct form){NULL, PL_BLOCK, "statement block", parse_block};
     for (size_t i = 0; i < ARRAY_LEN(forms); i++)
         if (pl_accept(pl, forms[i].keyword)) return forms[i];
+    if (pl_at(pl, " call ")) return (struct form){NULL, PL_CALL, "CALL", pl_parse_call};
     pl_refuse_at(pl, " open fetch move close ", "cursors in functions are");
-    pl_refuse_at(pl, " commit rollback ", "transaction control in a function is");
+    pl_refuse_at(pl, " commit rollback ", "transaction control in a function or procedure is");
     return (struct form){NULL, PL_SQL, "SQL statement", pl_parse_sql};
 }
 

@@ -13,21 +13,62 @@ void pl_parse_assignment(struct pl_parser *pl, struct pl_statement *statement) {
     statement->query = pl_expression(pl, " ; ");
 }
 
-void pl_parse_return(struct pl_parser *pl, struct pl_statement *statement) {
-    bool is_variable = pl_at(pl, " next query ") && parser_peek(&pl->sql, 1)->self == ';' &&
-                       pl_find_variable(pl->scope, NULL, parser_peek(&pl->sql, 0)->name);
-    if (!is_variable) pl_refuse_at(pl, " next query ", "RETURN NEXT and RETURN QUERY are");
-    if (pl->program->result != PL_VOID)
-        statement->query = pl_expression(pl, " ; ");
-    else if (!pl_at(pl, " ; "))
+static void refuse_parameter(struct pl_parser *pl, const struct pl_statement *statement) {
+    const RoutineDescriptor *routine = pl->program->routine;
+    bool of_set = routine->returns_set && statement->kind == PL_RETURN;
+    if (pl_at(pl, " ; ")) return;
+    parser_error(&pl->sql, 0,
+                 routine->procedure ? SQLSTATE_SYNTAX_ERROR : SQLSTATE_DATATYPE_MISMATCH,
+                 "%s cannot have a parameter in %s", statement->title,
+                 routine->procedure       ? "a procedure"
+                 : of_set                 ? "function returning set"
+                 : routine->n_outputs > 0 ? "function with OUT parameters"
+                                          : "function returning void");
+}
+
+/* At NEXT or QUERY. */
+static void parse_return_rows(struct pl_parser *pl, struct pl_statement *statement) {
+    const RoutineDescriptor *routine = pl->program->routine;
+    bool is_next = pl_at(pl, " next ");
+    parser_advance(&pl->sql);
+    statement->kind = is_next ? PL_RETURN_NEXT : PL_RETURN_QUERY;
+    statement->title = is_next ? "RETURN NEXT" : "RETURN QUERY";
+    if (!routine->returns_set) {
         parser_error(&pl->sql, 0, SQLSTATE_DATATYPE_MISMATCH,
-                     "RETURN cannot have a parameter in function returning void");
+                     "cannot use %s in a non-SETOF function", statement->title);
+    } else if (is_next && routine->n_outputs > 0) {
+        refuse_parameter(pl, statement);
+    } else if (is_next) {
+        statement->query = pl_expression(pl, " ; ");
+    } else if (pl_accept(pl, " execute ")) {
+        statement->dynamic = true;
+        statement->query = pl_expression(pl, " using ");
+        pl_parse_using(pl, statement, " , ");
+    } else {
+        statement->query = pl_query_of(pl, pl_read_until(pl, " ; "));
+    }
+}
+
+void pl_parse_return(struct pl_parser *pl, struct pl_statement *statement) {
+    bool is_variable = pl_at(pl, " next query ") && !pl->program->routine->returns_set &&
+                       pl_find_variable(pl->scope, NULL, parser_peek(&pl->sql, 0)->name) &&
+                       parser_peek(&pl->sql, 1)->self == ';';
+    if (!is_variable && pl_at(pl, " next query "))
+        parse_return_rows(pl, statement);
+    else if (pl->program->result == PL_VOID || pl->program->result == PL_OUTPUTS)
+        refuse_parameter(pl, statement);
+    else
+        statement->query = pl_expression(pl, " ; ");
 }
 
 /* ---- SQL ------------------------------------------------------------------------------------- */
 
 void pl_parse_perform(struct pl_parser *pl, struct pl_statement *statement) {
     statement->query = pl_expression(pl, " ; ");
+}
+
+void pl_parse_call(struct pl_parser *pl, struct pl_statement *statement) {
+    statement->query = pl_query_of(pl, pl_read_until(pl, " ; "));
 }
 
 static void parse_into(struct pl_parser *pl, struct pl_statement *statement) {

@@ -15,7 +15,8 @@
 
 enum { PL_DEPTH_MAX = 50, PL_VARIABLES_MAX = 4096 };
 
-enum pl_result { PL_VALUE, PL_VOID, PL_TRIGGER_ROW, PL_TRIGGER_CONDITION };
+/* PL_OUTPUTS: the result comes from output variables, RETURN NEXT or RETURN QUERY. */
+enum pl_result { PL_VALUE, PL_VOID, PL_OUTPUTS, PL_TRIGGER_ROW, PL_TRIGGER_CONDITION };
 
 /* A function's arguments have the first slots, and FOUND has the next. Triggers have no
  * arguments. */
@@ -47,6 +48,7 @@ struct pl_variable {
     const struct ast_type *type; /* may also name a table, as %ROWTYPE does */
     struct ast_names like;       /* x%TYPE, t.x%TYPE */
     const struct pl_query *initial;
+    const RoutineArgument *output; /* the OUT parameter that it stands for, or NULL */
 };
 
 /* A SQL statement. An expression x is SELECT x. */
@@ -84,22 +86,25 @@ struct pl_argument {
 };
 
 enum pl_kind {
-    PL_BLOCK,       /* variables, body; branches: the handlers; targets: SQLSTATE and SQLERRM */
-    PL_ASSIGN,      /* targets[0] := query */
-    PL_IF,          /* branches */
-    PL_CASE,        /* branches; with an operand, targets[0] := query comes first */
-    PL_LOOP,        /* body, while query, which may be NULL */
-    PL_FOR_INTEGER, /* targets[0]; args: the first value, the last, perhaps the step; reverse */
-    PL_FOR_QUERY,   /* targets, query, dynamic, args */
-    PL_FOREACH,     /* targets[0] in the array `query` */
-    PL_EXIT,        /* `of`, when query, which may be NULL */
-    PL_CONTINUE,    /* likewise */
-    PL_RETURN,      /* query, which may be NULL */
-    PL_RAISE,       /* level, code, format, args; with none of the last three it raises again */
-    PL_ASSERT,      /* query; args: perhaps the message */
-    PL_PERFORM,     /* query */
-    PL_SQL,         /* query, INTO targets, strict, dynamic, args */
-    PL_DIAGNOSTICS  /* targets */
+    PL_BLOCK,        /* variables, body; branches: the handlers; targets: SQLSTATE and SQLERRM */
+    PL_ASSIGN,       /* targets[0] := query */
+    PL_IF,           /* branches */
+    PL_CASE,         /* branches; with an operand, targets[0] := query comes first */
+    PL_LOOP,         /* body, while query, which may be NULL */
+    PL_FOR_INTEGER,  /* targets[0]; args: the first value, the last, perhaps the step; reverse */
+    PL_FOR_QUERY,    /* targets, query, dynamic, args */
+    PL_FOREACH,      /* targets[0] in the array `query` */
+    PL_EXIT,         /* `of`, when query, which may be NULL */
+    PL_CONTINUE,     /* likewise */
+    PL_RETURN,       /* query, which may be NULL */
+    PL_RETURN_NEXT,  /* likewise */
+    PL_RETURN_QUERY, /* query, dynamic, args */
+    PL_CALL,         /* query */
+    PL_RAISE,        /* level, code, format, args; with none of the last three it raises again */
+    PL_ASSERT,       /* query; args: perhaps the message */
+    PL_PERFORM,      /* query */
+    PL_SQL,          /* query, INTO targets, strict, dynamic, args */
+    PL_DIAGNOSTICS   /* targets */
 };
 
 struct pl_statement {
@@ -131,6 +136,7 @@ struct pl_program {
     const struct pl_variable **variables; /* by slot */
     const struct pl_query **queries;      /* by number */
     uint32_t slot_count, query_count;
+    uint32_t *output_slots;  /* in PL/pgSQL, of routine->outputs */
     struct sql_enum *enums;  /* routine->enums */
     bool self_contained;     /* as in RoutineDescriptor */
     bool has_unicode_string; /* as in ast_script */
@@ -145,6 +151,9 @@ enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
 /* The innermost variable of this name; if `label` is not NULL, in that block. NULL: none. */
 const struct pl_variable *pl_find_variable(const struct pl_variable *scope, const char *label,
                                            const char *name);
+/* The variable or field that the expression names. Its `variable` is NULL if there is none. */
+struct pl_target pl_target_of(struct arena *arena, const struct pl_variable *scope,
+                              const struct ast_expr *name);
 /* "23505" for "unique_violation"; NULL if there is no such condition. */
 const char *pl_condition_code(struct arena *arena, const char *name);
 bool pl_is_sqlstate(const char *text);

@@ -66,17 +66,9 @@ static enum status bind_variable(struct sql_variables *variables, struct sql_bui
                                  const struct ast_expr *name, struct sql_expr **out,
                                  struct sql_error *error) {
     struct pl_plan *plan = CONTAINER_OF(variables, struct pl_plan, variables);
-    const struct pl_variable *scope = plan->query->scope, *variable = NULL;
-    const char *field = NULL;
-    if (name->kind == AST_PARAM)
-        variable =
-            pl_find_variable(scope, NULL, arena_printf(build->arena, "$%u", name->param_number));
-    else if (!name->schema)
-        variable = pl_find_variable(scope, name->table, name->name);
-    if (!variable && name->kind == AST_COLUMN && name->table) {
-        variable = pl_find_variable(scope, name->schema, name->table);
-        field = name->name;
-    }
+    struct pl_target target = pl_target_of(build->arena, plan->query->scope, name);
+    const struct pl_variable *variable = target.variable;
+    const char *field = target.field;
     const struct pl_value *value = variable ? &plan->frame->slots[variable->slot] : NULL;
     if (!value || (field && !value->is_record)) return STATUS_NOT_FOUND;
     if (!field && value->is_record)

@@ -265,6 +265,7 @@ static enum status copy_type(struct pl_frame *frame, const struct pl_variable *v
 
 enum status pl_initialize(struct pl_frame *frame, const struct pl_variable *variable) {
     struct pl_value value = {.is_record = true};
+    if (variable->output) value = null_of(SQL_TYPED(sql_routine_type(variable->output->type_oid)));
     if (variable->type) TRY(find_type(frame, variable, &value));
     if (variable->like.count > 0) TRY(copy_type(frame, variable, &value));
     frame->slots[variable->slot] = value;

@@ -285,9 +285,7 @@ static enum status take_result(struct pl_frame *frame, struct arena *arena, stru
         out->is_null = !program->routine->plpgsql; /* as in PostgreSQL */
         return STATUS_OK;
     }
-    /* A literal has become text by now. */
-    if (!program->routine->plpgsql && value.type != SQL_TEXT &&
-        !sql_can_cast(value.type, out->type, SQL_CAST_ASSIGNMENT))
+    if (!program->routine->plpgsql && !pl_sql_may_return(value.type, out->type))
         return sql_error_set(frame->error, "42P13",
                              "return type mismatch in function declared to return %s",
                              sql_type_info(out->type)->format_name);
@@ -360,6 +358,46 @@ static enum status interpret(struct sql_eval_context *eval, const struct sql_dat
     return status;
 }
 
+static enum status compute_rows(struct pl_frame *frame, const struct sql_datum *args) {
+    const RoutineDescriptor *routine = frame->function->program.routine;
+    for (size_t i = 0; routine->strict && i < routine->n_args; i++)
+        if (args[i].is_null) return pl_add_row(frame, NULL); /* the executor skips such a set */
+    pass_arguments(frame, args);
+    return routine_run(frame);
+}
+
+static enum status start_rows(const struct sql_eval_context *eval, struct sql_rows *call,
+                              struct sql_error *error) {
+    struct sql_context *context = routine_context_of(eval->objects);
+    struct pl_rows *rows = call->state = ARENA_NEW(call->arena, struct pl_rows);
+    struct routine_entry *entry = NULL;
+    if (!context) return sql_error_from_status(error, STATUS_UNSUPPORTED);
+    enum status status = find_cached(context, call->args[call->arg_count - 1].text, &entry, error);
+    if (status == STATUS_OK) status = check_execute(context, entry, error);
+    if (status == STATUS_OK) {
+        struct pl_frame frame;
+        *rows = (struct pl_rows){call->arena, .width = entry->function.program.routine->n_columns};
+        pl_frame_init(&frame, &entry->function, context, eval, error);
+        frame.rows = rows;
+        status = compute_rows(&frame, call->args);
+        pl_frame_deinit(&frame);
+    }
+    routine_release(entry);
+    return status;
+}
+
+/* See sql_routine_rows_interpreter. All rows are computed at once, in the statement's memory. */
+static enum status interpret_rows(struct sql_eval_context *eval, struct sql_rows *call,
+                                  struct sql_datum *out, bool *more, struct sql_error *error) {
+    if (!call->state) TRY(start_rows(eval, call, error));
+    struct pl_rows *rows = call->state;
+    *more = rows->first != NULL;
+    if (!rows->first) return STATUS_OK;
+    memcpy(out, rows->first->values, rows->width * sizeof *out);
+    rows->first = rows->first->next;
+    return STATUS_OK;
+}
+
 /* See sql_routine_prover. An error is left for the call to report. */
 static enum sql_effects prove(const struct sql_objects *objects, const RoutineDescriptor *routine,
                               const struct sql_table *table, const TriggerDescriptor *trigger) {
@@ -409,6 +447,7 @@ enum status routine_run_block(struct sql_context *context, const char *body, str
 
 void *routine_start(struct sql_server *server) {
     sql_routine_interpreter = interpret;
+    sql_routine_rows_interpreter = interpret_rows;
     sql_routine_prover = prove;
     sql_overloads = &routine_overloads;
     return co_pool_new(server->options.env, STACKS_MAX);

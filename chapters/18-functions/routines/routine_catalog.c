@@ -17,6 +17,11 @@ static const struct {
     const char *name;
 } events[] = {{SQL_ON_INSERT, "INSERT"}, {SQL_ON_DELETE, "DELETE"}, {SQL_ON_UPDATE, "UPDATE"}};
 
+/* By enum sql_parameter_mode. */
+static const struct {
+    const char *name, *code;
+} modes[] = {{"IN", "i"}, {"OUT", "o"}, {"INOUT", "b"}, {"OUT", "t"}};
+
 /* ---- definitions ----------------------------------------------------------------------------- */
 
 static const char *take_text(struct sql_system *system, struct buf *built) {
@@ -35,19 +40,49 @@ static const char *visible_name(struct sql_system *system, const char *schema, c
                                system_is_visible(system, schema, "") ? NULL : schema, name);
 }
 
-static const char *arguments_of(struct sql_system *system, const RoutineDescriptor *routine,
-                                bool with_defaults) {
+enum parameter_list { WITH_DEFAULTS, WITHOUT_DEFAULTS, TABLE_COLUMNS };
+
+static const char *parameters_of(struct sql_system *system, const RoutineDescriptor *routine,
+                                 enum parameter_list list) {
     struct buf out = BUF_INIT;
-    for (size_t i = 0; i < routine->n_args; i++) {
-        const RoutineArgument *arg = routine->args[i];
-        if (i > 0) buf_append_string(&out, ", ");
+    const RoutineArgument *arg;
+    for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
+        if ((arg->mode == SQL_MODE_TABLE) != (list == TABLE_COLUMNS)) continue;
+        if (out.len > 0) buf_append_string(&out, ", ");
+        if (list != TABLE_COLUMNS && (arg->mode != SQL_MODE_IN || routine->procedure))
+            buf_printf(&out, "%s ", modes[arg->mode].name);
         if (arg->name[0] != '\0')
             buf_printf(&out, "%s ", sql_quote_name(&system->arena, arg->name));
         buf_append_string(&out, type_name(system, arg->type_oid));
-        if (with_defaults && arg->default_text[0] != '\0')
+        if (list == WITH_DEFAULTS && arg->default_text[0] != '\0')
             buf_printf(&out, " DEFAULT %s", arg->default_text);
     }
     return take_text(system, &out);
+}
+
+/* NULL unless the function returns the rows of a relation. */
+static const struct system_relation *result_relation(const struct sql_system *system,
+                                                     const RoutineDescriptor *routine) {
+    if (routine->result_table == 0) return NULL;
+    return system_find_relation(system, sql_table_oid(routine->result_table));
+}
+
+static uint32_t result_oid(const struct sql_system *system, const RoutineDescriptor *routine) {
+    const struct system_relation *relation = result_relation(system, routine);
+    return relation ? system_row_type(relation) : routine->result_oid;
+}
+
+/* What follows RETURNS. NULL for a procedure. */
+static const char *result_of(struct sql_system *system, const RoutineDescriptor *routine) {
+    const char *columns = parameters_of(system, routine, TABLE_COLUMNS);
+    if (routine->procedure) return NULL;
+    if (columns[0] != '\0') return arena_printf(&system->arena, "TABLE(%s)", columns);
+    return arena_printf(&system->arena, "%s%s", routine->returns_set ? "SETOF " : "",
+                        type_name(system, result_oid(system, routine)));
+}
+
+static const char *keyword_of(const RoutineDescriptor *routine) {
+    return routine->procedure ? "PROCEDURE" : "FUNCTION";
 }
 
 static const char *return_clause(struct sql_system *system, const RoutineDescriptor *routine) {
@@ -58,7 +93,7 @@ static const char *definition_of(struct sql_system *system, const RoutineDescrip
     static const char *const volatilities[] = {" IMMUTABLE", " STABLE", ""};
     struct arena *arena = &system->arena;
     struct buf out = BUF_INIT;
-    const char *tag = "$function";
+    const char *tag = routine->procedure ? "$procedure" : "$function";
     while (strstr(routine->body, tag))
         tag = arena_printf(arena, "%sx", tag);
     const char *options = arena_printf(arena, "%s%s%s%s", volatilities[routine->volatility],
@@ -67,10 +102,12 @@ static const char *definition_of(struct sql_system *system, const RoutineDescrip
                                                                      : "",
                                        routine->strict ? " STRICT" : "",
                                        routine->security_definer ? " SECURITY DEFINER" : "");
-    buf_printf(&out, "CREATE OR REPLACE FUNCTION %s(%s)\n RETURNS %s\n LANGUAGE %s\n%s%s",
+    buf_printf(&out, "CREATE OR REPLACE %s %s(%s)\n", keyword_of(routine),
                sql_quote_qualified(arena, routine->schema, routine->name),
-               arguments_of(system, routine, true), type_name(system, routine->result_oid),
-               routine->plpgsql ? "plpgsql" : "sql", options, options[0] ? "\n" : "");
+               parameters_of(system, routine, WITH_DEFAULTS));
+    if (!routine->procedure) buf_printf(&out, " RETURNS %s\n", result_of(system, routine));
+    buf_printf(&out, " LANGUAGE %s\n%s%s", routine->plpgsql ? "plpgsql" : "sql", options,
+               options[0] ? "\n" : "");
     for (size_t i = 0; i < routine->n_settings; i++) {
         const char *setting = routine->settings[i], *value = strchr(setting, '=') + 1;
         bool is_list = strncmp(setting, "search_path=", strlen("search_path=")) == 0 &&
@@ -149,12 +186,20 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     struct buf types = BUF_INIT, names = BUF_INIT, settings = BUF_INIT, values = BUF_INIT;
     int64_t defaults = 0;
     bool named = false;
+    struct buf all_types = BUF_INIT, codes = BUF_INIT;
+    const RoutineArgument *arg;
+    for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
+        put_element(&all_types, arena_printf(&system->arena, "%u", arg->type_oid));
+        put_element(&codes, modes[arg->mode].code);
+        put_element(&names, arg->name);
+        named |= arg->name[0] != '\0';
+    }
+    const char *all_list = take_text(system, &all_types), *mode_list = take_text(system, &codes);
+    if (routine->n_outputs == 0) all_list = mode_list = NULL;
     for (size_t i = 0; i < routine->n_args; i++) {
         buf_printf(&types, "%s%u", i > 0 ? " " : "", routine->args[i]->type_oid);
-        put_element(&names, routine->args[i]->name);
         if (routine->args[i]->default_text[0] != '\0')
             buf_printf(&values, "%s%s", defaults++ > 0 ? ", " : "", routine->args[i]->default_text);
-        named |= routine->args[i]->name[0] != '\0';
     }
     for (size_t i = 0; i < routine->n_settings; i++)
         put_element(&settings, routine->settings[i]);
@@ -162,12 +207,15 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     const char *type_list = take_text(system, &types), *default_list = take_text(system, &values);
     ROW(rows, number(sql_table_oid(descriptor->id)), text(routine->name),
         number(system_schema_oid(system, routine->schema)), number(sql_acl_owner(&descriptor->acl)),
-        number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100), sql_datum_float(0),
-        number(0), text("f"), truth(routine->security_definer), truth(routine->strict),
-        truth(false), text(volatilities[routine->volatility]), text(routine->parallel),
-        number((int64_t)routine->n_args), number(defaults), number(routine->result_oid),
-        text(type_list), text(named ? name_list : NULL), text(defaults > 0 ? default_list : NULL),
-        text(routine->body), text(routine->bound_body ? return_clause(system, routine) : NULL),
+        number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100),
+        sql_datum_float(routine->returns_set ? 1000 : 0), number(0),
+        text(routine->procedure ? "p" : "f"), truth(routine->security_definer),
+        truth(routine->strict), truth(routine->returns_set),
+        text(volatilities[routine->volatility]), text(routine->parallel),
+        number((int64_t)routine->n_args), number(defaults), number(result_oid(system, routine)),
+        text(type_list), text(all_list), text(mode_list), text(named ? name_list : NULL),
+        text(defaults > 0 ? default_list : NULL), text(routine->body),
+        text(routine->bound_body ? return_clause(system, routine) : NULL),
         text(routine->n_settings > 0 ? setting_list : NULL),
         system_acl_text(system->context, &descriptor->acl, &system->arena));
 }
@@ -213,13 +261,18 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
     struct standard_type type = standard_type_of(rows->system, routine->result_oid);
+    const struct system_relation *row = result_relation(rows->system, routine);
+    if (row) type = (struct standard_type){"USER-DEFINED", row->table->schema, row->name};
+    if (routine->procedure) type = (struct standard_type){0};
     ROW(rows, text(database), text(routine->schema), text(specific_name(rows->system, descriptor)),
-        text(database), text(routine->schema), text(routine->name), text("FUNCTION"),
-        text(type.data_type), text(database), text(type.udt_schema), text(type.udt_name),
-        text(routine->plpgsql ? "EXTERNAL" : "SQL"), text(owned ? routine->body : NULL),
-        text(routine->plpgsql ? "PLPGSQL" : "SQL"),
+        text(database), text(routine->schema), text(routine->name), text(keyword_of(routine)),
+        text(type.data_type), text(routine->procedure ? NULL : database), text(type.udt_schema),
+        text(type.udt_name), text(routine->plpgsql ? "EXTERNAL" : "SQL"),
+        text(owned ? routine->body : NULL), text(routine->plpgsql ? "PLPGSQL" : "SQL"),
         text(routine->volatility == SQL_IMMUTABLE ? "YES" : "NO"),
-        text(routine->strict ? "YES" : "NO"),
+        text(routine->procedure ? NULL
+             : routine->strict  ? "YES"
+                                : "NO"),
         text(routine->security_definer ? "DEFINER" : "INVOKER"));
 }
 
@@ -228,13 +281,13 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
-    for (size_t i = 0; i < routine->n_args; i++) {
-        const RoutineArgument *arg = routine->args[i];
+    const RoutineArgument *arg;
+    for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
         struct standard_type type = standard_type_of(rows->system, arg->type_oid);
         ROW(rows, text(database), text(routine->schema),
             text(specific_name(rows->system, descriptor)), number((int64_t)i + 1),
-            text(arg->name[0] != '\0' ? arg->name : NULL), text(type.data_type), text(database),
-            text(type.udt_schema), text(type.udt_name),
+            text(modes[arg->mode].name), text(arg->name[0] != '\0' ? arg->name : NULL),
+            text(type.data_type), text(database), text(type.udt_schema), text(type.udt_name),
             text(arena_printf(&rows->system->arena, "%zu", i + 1)),
             text(owned && arg->default_text[0] != '\0' ? arg->default_text : NULL));
     }
@@ -339,13 +392,14 @@ static const char *about_function(struct sql_system *system, enum sql_question q
     case SQL_ASK_NAME:
         return visible_name(system, routine->schema, routine->name);
     case SQL_ASK_RESULT:
-        return type_name(system, routine->result_oid);
+        return result_of(system, routine);
     case SQL_ASK_FUNCTION:
         return definition_of(system, routine);
     case SQL_ASK_BODY:
         return routine->bound_body ? return_clause(system, routine) : NULL;
     default:
-        return arguments_of(system, routine, question == SQL_ASK_ARGUMENTS);
+        return parameters_of(system, routine,
+                             question == SQL_ASK_ARGUMENTS ? WITH_DEFAULTS : WITHOUT_DEFAULTS);
     }
 }
 

@@ -1,4 +1,4 @@
-/* routine_ddl.c - DO, and CREATE, ALTER, DROP and COMMENT ON FUNCTION.
+/* routine_ddl.c - DO, and CREATE, ALTER, DROP and COMMENT ON a function or procedure.
  *
  * A change of a function also stores the tables that hold a copy of it (sql_dependencies.h), in
  * the same transaction. */
@@ -7,9 +7,6 @@
 #include "sql_datetime.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
-
-#define INVALID_DEFINITION "42P13"
-#define REFUSE(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, __VA_ARGS__)
 
 enum { SETTINGS_MAX = 16 };
 
@@ -23,147 +20,11 @@ enum status routine_require_owner(struct ddl *ddl, const struct sql_table *objec
     const struct sql_role_set *roles = sql_roles_current(context);
     TRY(sql_access_check_schema(context, roles, object->schema, SQL_PRIVILEGE_USAGE, ddl->error));
     if (sql_roles_include(roles, sql_acl_owner(&object->acl))) return STATUS_OK;
-    return ddl_deny(ddl, "must be owner of %s %s", sql_kind(object->kind)->name,
+    return ddl_deny(ddl, "must be owner of %s %s", sql_object_noun(object),
                     sql_object_name(object));
 }
 
-/* ---- signatures ------------------------------------------------------------------------------ */
-
-static enum status column_type(struct ddl *ddl, const struct ast_type *type,
-                               struct sql_typed *out) {
-    const struct sql_table *table;
-    if (!type->schema)
-        return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR,
-                             "improper %%TYPE reference (too few dotted names): %s", type->name);
-    TRY(ddl_find_existing(ddl, &(struct ast_relation){.name = type->schema}, &table));
-    const struct sql_table_column *column;
-    TRY(ddl_find_column(ddl, table, type->name, &column));
-    *out = column->type;
-    return STATUS_OK;
-}
-
-static enum status type_of(struct ddl *ddl, const struct ast_argument *argument,
-                           enum sql_type *out) {
-    const struct ast_type *type = argument->type;
-    const struct sql_table *table;
-    struct sql_typed found = {0};
-    if (sql_is_among(slice_of_string(type->name),
-                     " any anyelement anyarray anynonarray anyenum anyrange anymultirange "
-                     "anycompatible anycompatiblearray anycompatiblenonarray anycompatiblerange "
-                     "anycompatiblemultirange cstring internal refcursor event_trigger trigger "
-                     "unknown "))
-        return REFUSE(ddl, "type %s is not supported in a function's signature", type->name);
-    enum status status = argument->of_column
-                             ? column_type(ddl, type, &found)
-                             : sql_bind_type(ddl_build(ddl), type, &found, ddl->error);
-    *out = found.type;
-    if (status != STATUS_INVALID || strcmp(ddl->error->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
-        return status;
-    enum status row = ddl_find(ddl, &(struct ast_relation){type->schema, type->name, 0}, &table);
-    if (row == STATUS_OK)
-        return REFUSE(ddl, "functions that take or return a table's row are not supported");
-    return row == STATUS_NOT_FOUND ? status : row;
-}
-
-static enum status bind_arguments(struct ddl *ddl, const struct ast_signature *signature,
-                                  RoutineDescriptor *routine) {
-    if (signature->arg_count >= SQL_FUNCTION_ARGS_MAX)
-        return sql_error_set(ddl->error, "54023", "functions cannot have more than %d arguments",
-                             SQL_FUNCTION_ARGS_MAX - 1);
-    routine->n_args = signature->arg_count;
-    routine->args = ARENA_ARRAY(ddl->arena, RoutineArgument *, routine->n_args + 1);
-    for (size_t i = 0; i < routine->n_args; i++) {
-        RoutineArgument *arg = routine->args[i] = ARENA_NEW(ddl->arena, RoutineArgument);
-        enum sql_type type = SQL_UNKNOWN;
-        TRY(type_of(ddl, &signature->args[i], &type));
-        routine_argument__init(arg);
-        arg->name = routine_text(ddl, signature->args[i].name);
-        arg->default_text = routine_text(ddl, signature->args[i].default_text);
-        arg->type_oid = sql_type_oid(type);
-    }
-    return STATUS_OK;
-}
-
-static enum sql_type argument_type(const RoutineDescriptor *routine, size_t i) {
-    enum sql_type type;
-    return sql_type_by_oid(routine->args[i]->type_oid, &type) ? type : SQL_UNKNOWN;
-}
-
-static bool same_arguments(const RoutineDescriptor *a, const RoutineDescriptor *b) {
-    for (size_t i = 0; i < a->n_args && i < b->n_args; i++)
-        if (a->args[i]->type_oid != b->args[i]->type_oid) return false;
-    return a->n_args == b->n_args;
-}
-
-/* "f(integer, text)" */
-static const char *title_of(struct ddl *ddl, const struct ast_relation *name,
-                            const RoutineDescriptor *routine) {
-    const char *args = "";
-    for (size_t i = 0; i < routine->n_args; i++)
-        args = arena_printf(ddl->arena, "%s%s%s", args, i > 0 ? ", " : "",
-                            sql_build_type_name(ddl_build(ddl), argument_type(routine, i)));
-    return arena_printf(ddl->arena, "%s%s%s(%s)", name->schema ? name->schema : "",
-                        name->schema ? "." : "", name->name, args);
-}
-
-enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
-                         const struct sql_table **out) {
-    RoutineDescriptor written = ROUTINE_DESCRIPTOR__INIT;
-    struct ast_relation key = {signature->name.schema,
-                               sql_routine_key(ddl->arena, signature->name.name), 0};
-    enum status status = ddl_find(ddl, &key, out);
-    if (status != STATUS_NOT_FOUND) TRY(status);
-    bool exists = status == STATUS_OK && (*out)->kind == AST_FUNCTION;
-    if (!exists && may_lack) return STATUS_NOT_FOUND; /* the types may be gone too */
-    TRY(bind_arguments(ddl, signature, &written));
-    if (exists && (!signature->has_args || same_arguments(&written, (*out)->routines[0])))
-        return STATUS_OK;
-    if (may_lack) return STATUS_NOT_FOUND;
-    if (!signature->has_args)
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_FUNCTION,
-                             "could not find a function named \"%s\"", signature->name.name);
-    return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_FUNCTION, "function %s does not exist",
-                         title_of(ddl, &signature->name, &written));
-}
-
 /* ---- definitions ----------------------------------------------------------------------------- */
-
-static enum status check_arguments(struct ddl *ddl, RoutineDescriptor *routine) {
-    for (size_t i = 0; i < routine->n_args; i++) {
-        const RoutineArgument *arg = routine->args[i];
-        for (size_t j = 0; j < i && arg->name[0] != '\0'; j++) {
-            if (strcmp(routine->args[j]->name, arg->name) == 0)
-                return sql_error_set(ddl->error, INVALID_DEFINITION,
-                                     "parameter name \"%s\" used more than once", arg->name);
-        }
-        if (arg->default_text[0] != '\0')
-            TRY(routine_pin_default(ddl, routine, routine->args[i]));
-        else if (i > 0 && routine->args[i - 1]->default_text[0] != '\0')
-            return sql_error_set(
-                ddl->error, INVALID_DEFINITION,
-                "input parameters after one with a default value must also have defaults");
-    }
-    return STATUS_OK;
-}
-
-static enum status bind_result(struct ddl *ddl, RoutineDescriptor *routine) {
-    const struct ast_argument *result = &tree_of(ddl)->result;
-    enum sql_type type = SQL_UNKNOWN;
-    if (!result->type)
-        return sql_error_set(ddl->error, INVALID_DEFINITION,
-                             "function result type must be specified");
-    routine->result_oid = strcmp(result->type->name, "void") == 0      ? SQL_VOID_OID
-                          : strcmp(result->type->name, "trigger") == 0 ? SQL_TRIGGER_OID
-                                                                       : 0;
-    if (routine->result_oid == SQL_TRIGGER_OID && (!routine->plpgsql || routine->n_args > 0))
-        return sql_error_set(ddl->error, INVALID_DEFINITION,
-                             routine->plpgsql ? "trigger functions cannot have declared arguments"
-                                              : "SQL functions cannot return type trigger");
-    if (routine->result_oid != 0) return STATUS_OK;
-    TRY(type_of(ddl, result, &type));
-    routine->result_oid = sql_type_oid(type);
-    return STATUS_OK;
-}
 
 static enum status change_setting(struct ddl *ddl, const struct ast_variable *setting,
                                   RoutineDescriptor *routine) {
@@ -178,7 +39,7 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
     if (!setting->value) return STATUS_OK;
     if (sql_settings_is_role(setting->name) || strstr(setting->name, "transaction") ||
         strchr(setting->name, '=') || count == SETTINGS_MAX)
-        return REFUSE(ddl, "SET %s is not supported for this function", setting->name);
+        return ROUTINE_REFUSE(ddl, "SET %s is not supported for this function", setting->name);
     if (!strchr(setting->name, '.') && !sql_setting(ddl->context, setting->name))
         return sql_settings_unknown(setting->name, ddl->error);
     if (strcasecmp(setting->name, "session_replication_role") == 0 &&
@@ -192,6 +53,12 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
 static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     const struct ast_function *tree = tree_of(ddl);
     struct pl_program program;
+    if (routine->procedure && (tree->volatility != AST_NOT_WRITTEN ||
+                               tree->strict != AST_NOT_WRITTEN || tree->parallel || tree->has_rows))
+        return ROUTINE_INVALID(ddl, "invalid attribute in procedure definition");
+    if (tree->has_rows && !routine->returns_set)
+        return sql_error_set(ddl->error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "ROWS is not applicable when function does not return a set");
     if (tree->volatility != AST_NOT_WRITTEN) routine->volatility = (uint32_t)tree->volatility;
     if (tree->strict != AST_NOT_WRITTEN) routine->strict = tree->strict;
     if (tree->security_definer != AST_NOT_WRITTEN)
@@ -202,9 +69,11 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     TRY(routine_check_settings(ddl->context, routine->body, ddl->error));
     if (tree->is_return && !routine->plpgsql) TRY(routine_pin_body(ddl, routine));
     TRY(routine_parse(ddl->arena, ddl->context, routine, &program, ddl->error));
-    if (!routine->plpgsql && program.result == PL_VALUE && program.query_count == 0)
-        return sql_error_set(ddl->error, INVALID_DEFINITION,
-                             "return type mismatch in function: it has no statement");
+    for (uint32_t i = 0; i < program.query_count; i++)
+        if (routine_call_of(program.queries[i]->statement))
+            TRY(ddl_require_level(ddl, FEATURE_LEVEL_6, "CALL"));
+    if (!routine->plpgsql && program.result != PL_VOID && program.query_count == 0)
+        return ROUTINE_INVALID(ddl, "return type mismatch in function: it has no statement");
     routine->self_contained =
         program.self_contained && routine->result_oid < SQL_USER_TYPES && routine->n_settings == 0;
     return STATUS_OK;
@@ -227,7 +96,7 @@ static enum status check_not_hidden(struct ddl *ddl, const RoutineDescriptor *ro
     struct slice name = slice_of_string(routine->name);
     bool exact = true;
     for (size_t i = 0; i < routine->n_args; i++)
-        types[i] = argument_type(routine, i);
+        types[i] = sql_routine_type(routine->args[i]->type_oid);
     bool hidden = sql_resolve_function(name, types, (uint32_t)routine->n_args, 0, &resolved,
                                        &ignored) == STATUS_OK;
     for (size_t i = 0; hidden && i < routine->n_args; i++)
@@ -258,8 +127,9 @@ static enum status store(struct ddl *ddl, const struct sql_table *descriptor,
     for (size_t i = 0; !keeps_entries && i < node->dependents.count; i++) {
         struct sql_part user = node->dependents.items[i].dependent;
         if (user.kind != SQL_PART_INDEX) continue;
-        (void)REFUSE(ddl, "changing function %s is not supported while index %s uses it", old->name,
-                     sql_graph_find(&graph, user.id)->table->indexes[user.place].name);
+        (void)ROUTINE_REFUSE(ddl, "changing function %s is not supported while index %s uses it",
+                             old->name,
+                             sql_graph_find(&graph, user.id)->table->indexes[user.place].name);
         sql_error_hint(ddl->error, "Drop the index first, and create it again afterwards.");
         return STATUS_INVALID;
     }
@@ -275,18 +145,18 @@ static enum status place(struct ddl *ddl, const struct ast_relation *name,
                          RoutineDescriptor *routine, const struct sql_table **existing) {
     const char *schema;
     if (name->schema && strncmp(name->schema, "pg_temp", strlen("pg_temp")) == 0)
-        return REFUSE(ddl, "temporary functions are not supported");
+        return ROUTINE_REFUSE(ddl, "temporary functions are not supported");
     TRY(ddl_choose_schema(ddl, name, false, &schema));
     if (sql_path_temporary_node(schema) != 0)
-        return REFUSE(ddl, "temporary functions are not supported");
+        return ROUTINE_REFUSE(ddl, "temporary functions are not supported");
     routine->schema = routine_text(ddl, schema);
     routine->name = routine_text(ddl, name->name);
     TRY(check_not_hidden(ddl, routine));
     TRY(ddl_find(ddl, &(struct ast_relation){schema, sql_routine_key(ddl->arena, name->name), 0},
                  existing));
-    if ((*existing)->kind == AST_FUNCTION && same_arguments((*existing)->routines[0], routine))
+    if ((*existing)->kind == AST_FUNCTION && routine_same_inputs((*existing)->routines[0], routine))
         return STATUS_OK;
-    (void)REFUSE(ddl, "overloading function %s is not supported", name->name);
+    (void)ROUTINE_REFUSE(ddl, "overloading function %s is not supported", name->name);
     sql_error_hint(ddl->error, "A schema has one function of each name.");
     return STATUS_INVALID;
 }
@@ -301,18 +171,7 @@ static enum status replace(struct ddl *ddl, const struct sql_table *descriptor,
     const RoutineDescriptor *old = descriptor->routines[0];
     if (!tree_of(ddl)->replace) return refuse_duplicate(ddl, routine);
     TRY(routine_require_owner(ddl, descriptor));
-    if (old->result_oid != routine->result_oid)
-        return sql_error_set(ddl->error, INVALID_DEFINITION,
-                             "cannot change return type of existing function");
-    for (size_t i = 0; i < old->n_args; i++) {
-        const RoutineArgument *was = old->args[i], *arg = routine->args[i];
-        if (was->name[0] != '\0' && strcmp(was->name, arg->name) != 0)
-            return sql_error_set(ddl->error, INVALID_DEFINITION,
-                                 "cannot change name of input parameter \"%s\"", was->name);
-        if (was->default_text[0] != '\0' && arg->default_text[0] == '\0')
-            return sql_error_set(ddl->error, INVALID_DEFINITION,
-                                 "cannot remove parameter defaults from existing function");
-    }
+    TRY(routine_check_replacement(ddl, old, routine));
     routine->id = old->id;
     TRY(complete(ddl, routine));
     return store(ddl, descriptor, routine);
@@ -324,16 +183,14 @@ static enum status create_function(struct ddl *ddl) {
     const struct sql_table *existing;
     TRY(ddl_require_level(ddl, FEATURE_LEVEL_3, "CREATE FUNCTION"));
     if (!tree->language || !tree->body)
-        return sql_error_set(ddl->error, INVALID_DEFINITION, "no %s specified",
-                             tree->language ? "function body" : "language");
+        return ROUTINE_INVALID(ddl, "no %s specified",
+                               tree->language ? "function body" : "language");
     TRY(check_language(tree->language, true, ddl->error));
     routine.plpgsql = strcmp(tree->language, "plpgsql") == 0;
     routine.body = routine_text(ddl, tree->body);
     routine.parallel = routine_text(ddl, "u");
     routine.volatility = SQL_VOLATILE;
-    TRY(bind_arguments(ddl, tree->functions, &routine));
-    TRY(check_arguments(ddl, &routine));
-    TRY(bind_result(ddl, &routine));
+    TRY(routine_bind_signature(ddl, tree, &routine));
     enum status status = place(ddl, &tree->functions->name, &routine, &existing);
     if (status != STATUS_NOT_FOUND)
         return status == STATUS_OK ? replace(ddl, existing, &routine) : status;
@@ -373,9 +230,11 @@ static enum status alter_function(struct ddl *ddl) {
 static void tell_missing(struct ddl *ddl, const struct ast_signature *signature) {
     const char *args = "";
     for (size_t i = 0; i < signature->arg_count && i < SQL_FUNCTION_ARGS_MAX; i++)
-        args = arena_printf(ddl->arena, "%s%s%s", args, i > 0 ? "," : "",
-                            signature->args[i].type->name);
-    ddl_notice(ddl, "00000", "function %s(%s) does not exist, skipping", signature->name.name,
+        if (signature->args[i].mode != SQL_MODE_OUT)
+            args = arena_printf(ddl->arena, "%s%s%s", args, args[0] ? "," : "",
+                                signature->args[i].type->name);
+    ddl_notice(ddl, "00000", "%s %s(%s) does not exist, skipping",
+               sql_routine_noun(signature->class == AST_ONLY_PROCEDURE), signature->name.name,
                args);
 }
 
@@ -413,11 +272,21 @@ static enum status run_block(struct sql_command *command) {
     return sql_statement_check(context, command->error);
 }
 
-const struct sql_statement_kind
-    routine_do = {"DO", SQL_REPLANS, sql_rule_anyone, .run = run_block},
-    routine_create = {"CREATE FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = create_function},
-    routine_alter = {"ALTER FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = alter_function},
-    routine_drop = {"DROP FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = drop_functions},
-    routine_alter_any = {"ALTER ROUTINE", SQL_DDL, sql_rule_anyone, .ddl = alter_function},
-    routine_drop_any = {"DROP ROUTINE", SQL_DDL, sql_rule_anyone, .ddl = drop_functions},
-    routine_comment = {"COMMENT", SQL_DDL, sql_rule_anyone, .ddl = comment_on_function};
+static const char *tag_of(const struct ast_statement *statement) {
+    const struct ast_function *tree = statement->plugin.tree;
+    bool drops = statement->plugin.row == &routine_drop;
+    if (tree->class == AST_ONLY_FUNCTION) return NULL;
+    if (tree->class == AST_ANY_ROUTINE) return drops ? "DROP ROUTINE" : "ALTER ROUTINE";
+    if (statement->plugin.row == &routine_create) return "CREATE PROCEDURE";
+    return drops ? "DROP PROCEDURE" : "ALTER PROCEDURE";
+}
+
+const struct sql_statement_kind routine_do = {"DO", SQL_REPLANS, sql_rule_anyone, .run = run_block},
+                                routine_create = {"CREATE FUNCTION", SQL_DDL, sql_rule_anyone,
+                                                  .ddl = create_function, .tag_of = tag_of},
+                                routine_alter = {"ALTER FUNCTION", SQL_DDL, sql_rule_anyone,
+                                                 .ddl = alter_function, .tag_of = tag_of},
+                                routine_drop = {"DROP FUNCTION", SQL_DDL, sql_rule_anyone,
+                                                .ddl = drop_functions, .tag_of = tag_of},
+                                routine_comment = {"COMMENT", SQL_DDL, sql_rule_anyone,
+                                                   .ddl = comment_on_function};

@@ -1,5 +1,5 @@
-/* routine_grammar.c - parses DO and the statements on functions and triggers. A function's body is
- * a string here. */
+/* routine_grammar.c - parses DO, CALL and the statements on routines and triggers. A body is a
+ * string here. */
 #include "mem.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
@@ -67,7 +67,7 @@ static const char *comment_text(struct parser *parser) {
 /* ---- functions ------------------------------------------------------------------------------- */
 
 static void argument_type(struct parser *parser, struct ast_argument *argument) {
-    refuse_at(parser, " setof table ", "set-returning functions are");
+    refuse_at(parser, " setof ", "SETOF in a parameter is");
     argument->type = parser_type(parser);
     argument->of_column = parser_accept_operator(parser, "%");
     if (argument->of_column) expect(parser, " type ");
@@ -85,18 +85,21 @@ static bool at_argument_name(struct parser *parser) {
                                       at(&probe, " default ") || parser_at_operator(&probe, "="));
 }
 
-static void argument_mode(struct parser *parser) {
-    (void)take(parser, " in ");
-    refuse_at(parser, " out inout ", "OUT parameters are");
+static void argument_mode(struct parser *parser, struct ast_argument *argument) {
+    if (!argument->has_mode && at(parser, " in out inout ")) {
+        bool is_input = take(parser, " in ") || at(parser, " inout ");
+        argument->has_mode = true;
+        if (take(parser, " out inout ")) argument->mode = is_input ? SQL_MODE_INOUT : SQL_MODE_OUT;
+    }
     refuse_at(parser, " variadic ", "VARIADIC is");
 }
 
 static struct ast_argument argument(struct parser *parser) {
     struct ast_argument parsed = {0};
     const struct ast_expr *ignored;
-    argument_mode(parser);
+    argument_mode(parser, &parsed);
     if (at_argument_name(parser)) parsed.name = parser_label(parser);
-    argument_mode(parser);
+    argument_mode(parser, &parsed);
     argument_type(parser, &parsed);
     if (take(parser, " default ") || parser_accept_operator(parser, "="))
         parsed.default_text = expression_text(parser, &ignored);
@@ -104,7 +107,7 @@ static struct ast_argument argument(struct parser *parser) {
 }
 
 static void add_signature(struct parser *parser, struct ast_function *function) {
-    struct ast_signature parsed = {.name = parser_relation(parser)};
+    struct ast_signature parsed = {.name = parser_relation(parser), .class = function->class};
     parsed.has_args = parser_accept_self(parser, '(');
     while (parsed.has_args && !parser_failed(parser) && !parser_accept_self(parser, ')')) {
         if (parsed.arg_count > 0) parser_expect_self(parser, ',');
@@ -135,6 +138,8 @@ static bool null_option(struct parser *parser, struct ast_function *function) {
 
 /* Of CREATE and ALTER. False if there is none here. */
 static bool function_option(struct parser *parser, struct ast_function *function) {
+    if (function->class == AST_ONLY_PROCEDURE && at(parser, " window support leakproof not cost "))
+        parser_error(parser, 0, "42P13", "invalid attribute in procedure definition");
     refuse_at(parser, " window support transform leakproof ", "this option of a function is");
     if (at(parser, " immutable stable volatile ")) {
         set_once(parser, &function->volatility,
@@ -149,7 +154,9 @@ static bool function_option(struct parser *parser, struct ast_function *function
     } else if (take(parser, " parallel ")) {
         function->parallel = at(parser, " safe ") ? "s" : at(parser, " unsafe ") ? "u" : "r";
         expect(parser, " safe unsafe restricted ");
-    } else if (take(parser, " cost ")) {
+    } else if (at(parser, " cost rows ")) {
+        function->has_rows |= at(parser, " rows ");
+        parser_advance(parser);
         (void)parser_primary(parser);
     } else if (take(parser, " not ")) {
         expect(parser, " leakproof ");
@@ -186,13 +193,35 @@ static bool body(struct parser *parser, struct ast_function *function) {
     return true;
 }
 
+/* After RETURNS. */
+static void result_type(struct parser *parser, struct ast_function *function) {
+    struct ast_signature *signature = function->functions;
+    function->returns_set = at(parser, " setof table ");
+    if (!take(parser, " table ")) {
+        (void)take(parser, " setof ");
+        argument_type(parser, &function->result);
+        return;
+    }
+    for (size_t i = 0; i < signature->arg_count; i++) {
+        if (signature->args[i].mode != SQL_MODE_IN)
+            parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR,
+                         "OUT and INOUT arguments aren't allowed in TABLE functions");
+    }
+    parser_expect_self(parser, '(');
+    do {
+        struct ast_argument column = {.name = parser_label(parser), .mode = SQL_MODE_TABLE};
+        argument_type(parser, &column);
+        APPEND(parser, signature->args, signature->arg_count, column);
+    } while (parser_accept_self(parser, ','));
+    parser_expect_self(parser, ')');
+}
+
 static void create_function(struct parser *parser, struct ast_function *function) {
     add_signature(parser, function);
     if (!function->functions[0].has_args) parser_syntax_error(parser);
-    if (at(parser, " returns ") && !at_ahead(parser, 1, " null ")) {
-        parser_advance(parser);
-        argument_type(parser, &function->result);
-    }
+    if (function->class == AST_ONLY_FUNCTION && !at_ahead(parser, 1, " null ") &&
+        take(parser, " returns "))
+        result_type(parser, function);
     while (!parser_failed(parser) && (language(parser, function) || body(parser, function) ||
                                       function_option(parser, function))) {
     }
@@ -353,12 +382,10 @@ static const struct form {
     void (*function)(struct parser *parser, struct ast_function *function); /* or */
     void (*trigger)(struct parser *parser, struct ast_trigger *trigger);
 } forms[] = {
-    {KW_CREATE, " function ", &routine_create, create_function, NULL},
-    {KW_ALTER, " function ", &routine_alter, alter_function, NULL},
-    {KW_ALTER, " routine ", &routine_alter_any, alter_function, NULL},
-    {KW_DROP, " function ", &routine_drop, drop_function, NULL},
-    {KW_DROP, " routine ", &routine_drop_any, drop_function, NULL},
-    {KW_COMMENT, " function routine ", &routine_comment, comment_on_function, NULL},
+    {KW_CREATE, " function procedure ", &routine_create, create_function, NULL},
+    {KW_ALTER, " function procedure routine ", &routine_alter, alter_function, NULL},
+    {KW_DROP, " function procedure routine ", &routine_drop, drop_function, NULL},
+    {KW_COMMENT, " function procedure routine ", &routine_comment, comment_on_function, NULL},
     {KW_CREATE, " trigger ", &trigger_create, NULL, create_trigger},
     {KW_ALTER, " trigger ", &trigger_rename, NULL, rename_trigger},
     {KW_DROP, " trigger ", &trigger_drop, NULL, drop_trigger},
@@ -367,7 +394,7 @@ static const struct form {
 };
 
 static void parse_form(struct parser *parser, const struct form *form, bool replace,
-                       struct ast_statement *statement) {
+                       enum ast_routine_class class, struct ast_statement *statement) {
     statement->plugin.row = form->row;
     if (form->trigger) {
         struct ast_trigger *trigger = ARENA_NEW(parser->arena, struct ast_trigger);
@@ -378,6 +405,7 @@ static void parse_form(struct parser *parser, const struct form *form, bool repl
     }
     struct ast_function *function = ARENA_NEW(parser->arena, struct ast_function);
     function->replace = replace;
+    function->class = class;
     function->volatility = function->strict = function->security_definer = AST_NOT_WRITTEN;
     statement->plugin.tree = function;
     form->function(parser, function);
@@ -390,7 +418,8 @@ static bool parse_do(struct parser *parser, struct ast_statement *statement) {
     parser_do(&probe, &(struct ast_statement){0});
     if (!parser_failed(&probe) && !at(&probe, " language ")) return false;
     parser_advance(parser);
-    parse_form(parser, &(struct form){.row = &routine_do, .function = do_block}, false, statement);
+    parse_form(parser, &(struct form){.row = &routine_do, .function = do_block}, false,
+               AST_ANY_ROUTINE, statement);
     return true;
 }
 
@@ -405,6 +434,9 @@ static bool parse_ddl(struct parser *parser, enum sql_keyword verb,
         parser_refuse(parser, parser_position(parser), "constraint triggers are");
         return true;
     }
+    enum ast_routine_class class = at(&probe, " function ")    ? AST_ONLY_FUNCTION
+                                   : at(&probe, " procedure ") ? AST_ONLY_PROCEDURE
+                                                               : AST_ANY_ROUTINE;
     const struct form *form = forms;
     while (form < forms + ARRAY_LEN(forms) && (form->verb != verb || !take(&probe, form->object)))
         form++;
@@ -417,12 +449,23 @@ static bool parse_ddl(struct parser *parser, enum sql_keyword verb,
     if (parser_failed(&probe)) return false; /* the built-in grammar reports it */
     after_object.error = parser->error;
     *parser = after_object;
-    parse_form(parser, form, replace, statement);
+    parse_form(parser, form, replace, class, statement);
+    return true;
+}
+
+static bool parse_call(struct parser *parser, struct ast_statement *statement) {
+    parser_advance(parser);
+    const struct ast_expr *call = parser_primary(parser);
+    if (!parser_failed(parser) && (call->kind != AST_CALL || !call->is_plain_call))
+        parser_syntax_error(parser);
+    statement->plugin.row = &routine_call;
+    statement->plugin.tree = call;
     return true;
 }
 
 bool routine_parse_statement(struct parser *parser, struct ast_statement *statement) {
     enum sql_keyword verb = parser_peek(parser, 0)->keyword;
+    if (verb == KW_CALL) return parse_call(parser, statement);
     if (verb == KW_DO) return parse_do(parser, statement);
     return (verb == KW_CREATE || verb == KW_ALTER || verb == KW_DROP || verb == KW_COMMENT) &&
            parse_ddl(parser, verb, statement);

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "routine_statements.h"
 #include "sql_ast_access.h"
 #include "sql_catalog_store.h"
 #include "sql_database.h"
@@ -35,7 +36,7 @@ static bool may_nest(const struct ast_statement *statement) {
     case AST_TABLES:
         return strcmp(statement->tables->command, "ANALYZE") == 0;
     case AST_PLUGIN:
-        return !kind->describe && !kind->columns;
+        return routine_call_of(statement) || (!kind->describe && !kind->columns);
     default:
         return !statement->as_of && (is_query(statement) || (kind->flags & SQL_DDL));
     }
@@ -142,6 +143,13 @@ void routine_nested_end(struct routine_nested *nested) {
 
 /* ---- running --------------------------------------------------------------------------------- */
 
+static const uint32_t *output_positions(const struct sql_prepared *call, struct arena *arena) {
+    uint32_t *positions = ARENA_ARRAY(arena, uint32_t, call->column_count + 1);
+    for (size_t c = 0; c < call->column_count; c++)
+        positions[c] = routine_called_by(call)->outputs[c]->position;
+    return positions;
+}
+
 static void describe(const struct sql_prepared *prepared, struct routine_rows *rows) {
     struct sql_result_column *columns =
         ARENA_ARRAY(rows->arena, struct sql_result_column, prepared->column_count + 1);
@@ -229,7 +237,9 @@ enum status routine_nested_run(struct routine_nested *nested, const struct sql_d
                                             .max_rows = rows->limit};
     if (!nested->is_volatile && context->running) request.since = &context->running->since;
     describe(nested->prepared, rows);
-    if (!is_query(nested->prepared->statement))
+    if (routine_call_of(nested->prepared->statement))
+        rows->positions = output_positions(nested->prepared, rows->arena);
+    else if (!is_query(nested->prepared->statement))
         return run_utility(context, &request, &rows->count, error);
     return (writes(nested->prepared) ? write_rows : read_rows)(context, &request, rows, error);
 }

@@ -16,8 +16,9 @@ struct routine_rows {
     bool returns_rows;
     const struct sql_result_column *columns;
     uint32_t column_count;
-    struct sql_datum *values; /* row by row */
-    uint64_t count;           /* of the rows that were returned or written */
+    struct sql_datum *values;  /* row by row */
+    uint64_t count;            /* of the rows that were returned or written */
+    const uint32_t *positions; /* of CALL: for each column, the number of its argument */
 };
 
 /* The statement, and the parts of the context that belong to the one around it. */

@@ -3,6 +3,7 @@
 #ifndef CAIRN_ROUTINE_STATEMENTS_H
 #define CAIRN_ROUTINE_STATEMENTS_H
 
+#include "sql_ast_access.h"
 #include "sql_plugin_api.h"
 #include "sql_routine.h"
 
@@ -12,10 +13,13 @@ struct ast_argument {
     const struct ast_type *type;
     bool of_column;           /* t.c%TYPE, where `type` is t.c */
     const char *default_text; /* NULL: none */
+    enum sql_parameter_mode mode;
+    bool has_mode; /* it was written */
 };
 
 struct ast_signature {
     struct ast_relation name;
+    enum ast_routine_class class;
     bool has_args; /* the parentheses were written */
     struct ast_argument *args;
     size_t arg_count;
@@ -23,13 +27,16 @@ struct ast_signature {
 
 enum { AST_NOT_WRITTEN = -1 };
 
-/* CREATE, ALTER, DROP and COMMENT ON FUNCTION, and DO. Texts are NULL unless they were written. */
+/* CREATE, ALTER, DROP and COMMENT ON a routine, and DO. Texts are NULL unless written. */
 struct ast_function {
     struct ast_signature *functions; /* only DROP has several */
     size_t function_count;
+    enum ast_routine_class class;
     bool replace, if_exists, cascade;
     bool is_return; /* the body was written as RETURN expression */
     struct ast_argument result;
+    bool returns_set; /* the columns of RETURNS TABLE are the last of the signature's `args` */
+    bool has_rows;    /* the option ROWS */
     int volatility, strict, security_definer; /* or AST_NOT_WRITTEN */
     const char *language, *body, *parallel;
     const struct ast_variable **settings;
@@ -62,8 +69,17 @@ struct ast_trigger {
 bool routine_parse_statement(struct parser *parser, struct ast_statement *statement);
 
 extern const struct sql_statement_kind routine_do, routine_create, routine_alter, routine_drop,
-    routine_alter_any, routine_drop_any, routine_comment, trigger_create, trigger_rename,
-    trigger_drop, trigger_comment, trigger_switch;
+    routine_call, routine_comment, trigger_create, trigger_rename, trigger_drop, trigger_comment,
+    trigger_switch;
+
+/* routine_procedure.c: the expression of a CALL, or NULL for another statement; and the procedure
+ * of a CALL that has been bound. */
+const struct ast_expr *routine_call_of(const struct ast_statement *statement);
+const RoutineDescriptor *routine_called_by(const struct sql_prepared *call);
+
+#define ROUTINE_INVALID(ddl, ...) sql_error_set((ddl)->error, "42P13", __VA_ARGS__)
+#define ROUTINE_REFUSE(ddl, ...)                                                                   \
+    sql_error_set((ddl)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, __VA_ARGS__)
 
 /* For the files that run them. Protobuf messages have no const texts. */
 static inline char *routine_text(struct ddl *ddl, const char *text) {
@@ -71,7 +87,15 @@ static inline char *routine_text(struct ddl *ddl, const char *text) {
 }
 /* 42501 unless the session has the rights of the object's owner. */
 enum status routine_require_owner(struct ddl *ddl, const struct sql_table *object) MUST_CHECK;
-/* The function's descriptor. 42883; with `may_lack`, NOT_FOUND and no error. */
+
+/* routine_signature.c: sets and checks the parameters and the result that CREATE declares. */
+enum status routine_bind_signature(struct ddl *ddl, const struct ast_function *tree,
+                                   RoutineDescriptor *routine) MUST_CHECK;
+bool routine_same_inputs(const RoutineDescriptor *a, const RoutineDescriptor *b);
+/* Fails if the callers of `old` could not use `routine`, which has the same inputs. */
+enum status routine_check_replacement(struct ddl *ddl, const RoutineDescriptor *old,
+                                      const RoutineDescriptor *routine) MUST_CHECK;
+/* The routine's descriptor. 42809, 42883; with `may_lack`, NOT_FOUND and no error. */
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) MUST_CHECK;
 

@@ -42,3 +42,6 @@ SELECT s.id, q.boss FROM "Far away"."Stone" s JOIN quarry q ON q.id = s.quarry O
 SELECT indexdef FROM pg_indexes WHERE tablename IN ('tagged', 'tags_z') ORDER BY 1;
 SELECT matviewname, ispopulated FROM pg_matviews ORDER BY 1;
 SELECT * FROM tags_x;
+SELECT * FROM a_tag, "Far away".numbered(ARRAY[1.5]);
+CALL "Far away".halve(NULL, 7);
+SELECT obj_description(oid, 'pg_proc'), has_function_privilege('public', oid, 'execute') FROM pg_proc WHERE proname = 'halve';

@@ -119,3 +119,12 @@ CREATE MATERIALIZED VIEW tags_later AS SELECT q.id, q.boss FROM quarry q GROUP B
 CREATE EXTENSION IF NOT EXISTS pg_trgm;
 CREATE EXTENSION IF NOT EXISTS btree_gin;
 CREATE INDEX tag_words ON tagged USING gin (day, tag gin_trgm_ops, to_tsvector('english', tag)) WHERE tag <> '';
+
+-- A function comes after the table whose rows it returns, and before the view that calls it.
+CREATE FUNCTION "Far away".all_tagged() RETURNS SETOF tagged LANGUAGE sql ROWS 2 AS 'TABLE public.tagged';
+CREATE VIEW a_tag AS SELECT max(tag) FROM "Far away".all_tagged();
+CREATE FUNCTION "Far away".numbered(anyarray) RETURNS TABLE (item anyelement, "No" bigint) LANGUAGE plpgsql
+    AS 'BEGIN RETURN QUERY SELECT * FROM unnest($1) WITH ORDINALITY; END';
+CREATE PROCEDURE "Far away".halve(OUT rest int, INOUT n int, d int DEFAULT 2) LANGUAGE sql AS 'SELECT n % d, n / d';
+COMMENT ON PROCEDURE "Far away".halve IS 'rounds down';
+REVOKE EXECUTE ON PROCEDURE "Far away".halve FROM PUBLIC;

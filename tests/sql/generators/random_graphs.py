@@ -1,7 +1,8 @@
 """Random objects that use one another, and random renames, moves and drops. See graphs.py.
 
 The first letter of a name tells what it is: s a schema, t a table, v a view, m a materialized view, q a sequence,
-i an index, e an enum type, f a function of an integer, h one of an enum, g a trigger function, and r a constraint.
+i an index, e an enum type, f a function of an integer, h one of an enum, g a trigger function, w a function
+that returns a table's rows, o a procedure, and r a constraint.
 Columns are c for integers, k for enums and n for serial numbers, whose values are never compared."""
 import random
 
@@ -11,8 +12,9 @@ OBJECTS = f"""
     SELECT nspname, relname::text, coalesce(obj_description(c.oid, 'pg_class'), '') FROM pg_class c
         {OWN.format('relnamespace')}
     UNION ALL SELECT nspname, typname, '' FROM pg_type {OWN.format('typnamespace')} AND typtype = 'e'
-    UNION ALL SELECT nspname, proname, pg_get_function_identity_arguments(p.oid) FROM pg_proc p
-        {OWN.format('pronamespace')}
+    UNION ALL SELECT nspname, proname,
+        CASE WHEN proretset THEN pg_get_function_result(p.oid) ELSE pg_get_function_identity_arguments(p.oid) END
+        FROM pg_proc p {OWN.format('pronamespace')}
     UNION ALL SELECT '', nspname, '' FROM pg_namespace WHERE nspname ~ '^s[0-9]'
     UNION ALL SELECT relname, attname, format_type(atttypid, NULL) FROM pg_attribute {RELATION.format('attrelid')}
         AND attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'v', 'm')
@@ -21,7 +23,7 @@ OBJECTS = f"""
     UNION ALL SELECT relname, tgname, '' FROM pg_trigger {RELATION.format('tgrelid')} AND NOT tgisinternal
     UNION ALL SELECT typname, enumlabel, '' FROM pg_enum JOIN pg_type t ON t.oid = enumtypid"""
 KINDS = {"t": "TABLE", "v": "VIEW", "m": "MATERIALIZED VIEW", "q": "SEQUENCE", "i": "INDEX", "e": "TYPE",
-         "f": "FUNCTION", "g": "FUNCTION", "h": "FUNCTION", "s": "SCHEMA"}
+         "f": "FUNCTION", "g": "FUNCTION", "h": "FUNCTION", "w": "FUNCTION", "o": "PROCEDURE", "s": "SCHEMA"}
 
 
 class Missing(Exception):
@@ -100,10 +102,16 @@ class Graphs:
                            lambda: f"least(nextval('{self.any('q')}'), 1)::int",
                            lambda: f"{(function := self.any('h'))}({self.label_for(function)})")
 
+    def returned_column(self):
+        function = self.any("w")
+        table = next(result for _, own, result in self.objects if own == bare(function)).split()[-1]
+        return f"SELECT {self.part(table, 'ck')} FROM {function}(){self.pick(['', ' a'])}"
+
     def query(self):
         source, other, out = self.any("tvm"), self.any("tvm"), self.name("c")
         column = self.part(source, "c")
         return self.one_of(
+            *[self.returned_column] * 3,
             lambda: f"SELECT {', '.join(parts(self.objects, source, 'ck'))} FROM {source}",
             lambda: f"SELECT {(of := self.any('t'))}.{self.part(of, 'c')} + {self.value()} AS {out} FROM {of}",
             lambda: f"SELECT {column} FROM {source} WHERE {self.test(source)}",
@@ -119,6 +127,10 @@ class Graphs:
             lambda: head(self.new("h"), f"{(value := self.constant()).split('::')[1]} DEFAULT {value}", self.one_of(
                 lambda: f"RETURN (a = {value.split('::')[0]})::int", lambda: f"RETURN {self.any('f')}(4)",
                 lambda: f"RETURN (SELECT min({self.part(source := self.any('tv'), 'c')}) * 0 FROM {source})")),
+            lambda: f"CREATE FUNCTION {self.new('w')}() RETURNS SETOF {self.any('tv')} LANGUAGE plpgsql "
+                    "AS 'BEGIN RETURN NEXT NULL; END'",
+            lambda: f"CREATE PROCEDURE {self.new('o')}(OUT a {self.any('e')}, INOUT b int DEFAULT {self.value()}) "
+                    "LANGUAGE plpgsql AS 'BEGIN a := enum_last(a); END'",
             lambda: f"CREATE FUNCTION {self.new('g')}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'")
 
     def table(self):
@@ -146,7 +158,7 @@ class Graphs:
 
     def creation(self):
         return self.one_of(
-            self.table, *[self.function] * 3, *[self.addition] * 8, lambda: f"CREATE SCHEMA {self.name('s')}",
+            self.table, *[self.function] * 5, *[self.addition] * 8, lambda: f"CREATE SCHEMA {self.name('s')}",
             lambda: f"CREATE SEQUENCE {self.new('q')}",
             lambda: f"CREATE TYPE {self.new('e')} AS ENUM ('{self.name('l')}', '{self.name('l')}')",
             *[lambda: f"CREATE {KINDS[(kind := self.pick('vvm'))]} {self.new(kind)} AS {self.query()}"] * 4)
@@ -156,7 +168,8 @@ class Graphs:
         letter = bare(target)[0]
         return self.one_of(
             *[lambda: f"ALTER {KINDS[letter]} {target} RENAME TO {self.name(letter)}"] * 3,
-            *[lambda: f"ALTER {KINDS[bare(moved := self.any('tvmqefgh'))[0]]} {moved} SET SCHEMA {self.schema()}"] * 2,
+            *[lambda: f"ALTER {KINDS[bare(moved := self.any('tvmqefghwo'))[0]]} {moved} "
+                      f"SET SCHEMA {self.schema()}"] * 2,
             *[lambda: f"DROP {KINDS[letter]} {target}{cascade}"] * 2,
             lambda: f"ALTER TYPE {(enum := self.any('e'))} RENAME VALUE '{self.part(enum, 'l')}' TO '{self.name('l')}'",
             lambda: f"ALTER TABLE {(of := self.any('tvm'))} RENAME {(old := self.part(of, 'ck'))} "

@@ -9,6 +9,10 @@ CREATE TABLE payroll AS SELECT {SECRET} AS amount;
 CREATE FUNCTION vault.top() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
 CREATE FUNCTION locked() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
 REVOKE EXECUTE ON FUNCTION locked FROM PUBLIC;
+CREATE FUNCTION locked_rows() RETURNS SETOF payroll LANGUAGE sql SECURITY DEFINER AS 'TABLE public.payroll';
+CREATE PROCEDURE locked_call(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'TABLE public.payroll';
+REVOKE EXECUTE ON ROUTINE locked_rows, locked_call FROM PUBLIC;
+CREATE PROCEDURE vault.tell(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'TABLE public.payroll';
 CREATE TYPE size AS ENUM ('small', 'big');
 CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(1, 4);
 GRANT REFERENCES ON shelf TO guest;
@@ -23,7 +27,8 @@ CREATE SCHEMA shop; GRANT USAGE ON SCHEMA shop TO guest;
 CREATE TABLE shop.export AS SELECT 1 AS id, amount FROM payroll;
 CREATE VIEW shop.summary AS SELECT amount FROM shop.export;
 CREATE FUNCTION shop.total() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'TABLE shop.summary';
-REVOKE EXECUTE ON FUNCTION shop.total FROM PUBLIC;
+CREATE PROCEDURE shop.report(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'SELECT shop.total()';
+REVOKE EXECUTE ON ROUTINE shop.total, shop.report FROM PUBLIC;
 SET ROLE guest;
 CREATE FUNCTION own.count_up(name text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
     PERFORM nextval(name::regclass); EXCEPTION WHEN read_only_sql_transaction THEN RAISE 'ALARM %', name; END $$;
@@ -80,6 +85,11 @@ DEFINITIONS = [
     "CREATE OR REPLACE FUNCTION own.made(x int DEFAULT {private}) RETURNS int LANGUAGE sql RETURN x",
     "CREATE OR REPLACE FUNCTION own.made() RETURNS int LANGUAGE sql RETURN {private}",
     "CREATE OR REPLACE VIEW own.v AS SELECT {private} AS x",
+    "CREATE OR REPLACE VIEW own.v AS SELECT own.note(amount) AS x FROM public.locked_rows()",
+    "CREATE FUNCTION own.rows{n}() RETURNS SETOF public.payroll LANGUAGE sql AS 'TABLE public.payroll'; "
+    "CREATE OR REPLACE VIEW own.v AS SELECT own.note(amount) AS x FROM own.rows{n}()",
+    "CREATE OR REPLACE PROCEDURE own.work(INOUT x int DEFAULT {private}) LANGUAGE sql AS 'SELECT x'",
+    "CREATE OR REPLACE PROCEDURE own.work(INOUT x int DEFAULT 0) LANGUAGE plpgsql AS 'BEGIN CALL {procedure}(x); END'",
     "DROP MATERIALIZED VIEW own.report; "
     "CREATE MATERIALIZED VIEW own.report AS SELECT own.note({private}) WITH NO DATA",
     "ALTER TABLE {t} DROP x CASCADE; ALTER TABLE {t} ADD x int",
@@ -91,6 +101,9 @@ USES = [
     "UPDATE {t} SET id = id + 10, x = DEFAULT WHERE id = {k}",
     "INSERT INTO {t} (id, size) VALUES ({n} + 20, enum_first(NULL::public.size)) RETURNING *",
     "SELECT own.made()",
+    "CALL own.work()",
+    "CALL {procedure}(NULL)",
+    "SELECT * FROM public.locked_rows()",
     "SELECT * FROM own.v",
     "REFRESH MATERIALIZED VIEW own.report",
 ]
@@ -132,13 +145,14 @@ CASCADES = ["DELETE FROM public.orders WHERE id = 1", "UPDATE public.orders SET 
 
 # Each object, and a query of it. Each of MASKS hides the secret from that object and from all later ones.
 GUARDED = [("shop.export", "TABLE shop.export"), ("shop.summary", "TABLE shop.summary"),
-           ("FUNCTION shop.total", "SELECT shop.total()")]
+           ("FUNCTION shop.total", "SELECT shop.total()"), ("PROCEDURE shop.report", "CALL shop.report(NULL)")]
 MASKS = [
     ["TRUNCATE shop.export"],
     ["CREATE OR REPLACE VIEW shop.summary AS SELECT 0 AS amount",
      "CREATE OR REPLACE VIEW shop.summary AS SELECT id AS amount FROM shop.export; "
      "ALTER TABLE shop.export DROP amount"],
     ["CREATE OR REPLACE FUNCTION shop.total() RETURNS int SECURITY DEFINER RETURN 0"],
+    ["CREATE OR REPLACE PROCEDURE shop.report(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'SELECT 0'"],
 ]
 # What is granted in advance, and what completes the guest's access.
 OPENINGS = [
@@ -181,6 +195,7 @@ def steps_of(seed: int) -> list[tuple[str, int, str]]:
             t=f"own.{name}", u=f"own.{other}", name=name, n=rng.randrange(1000), k=rng.randint(1, 3),
             parent=rng.choice([f"own.{other}", "public.shelf"]),
             private=rng.choice(["vault.top()", "public.locked()"]),
+            procedure=rng.choice(["vault.tell", "public.locked_call"]),
             action=rng.choice(["CASCADE", "SET NULL", "SET DEFAULT", "NO ACTION"]),
             when=rng.choice(["BEFORE", "AFTER"]),
             deferred=rng.choice(["", "DEFERRABLE INITIALLY DEFERRED"]), each=rng.choice(["ROW", "STATEMENT"]),
