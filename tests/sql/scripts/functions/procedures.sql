@@ -5,7 +5,7 @@ CREATE SCHEMA desk;
 SET search_path = desk;
 CREATE TABLE visit (n int PRIMARY KEY);
 CREATE PROCEDURE arrive(n int DEFAULT 1) LANGUAGE sql AS 'INSERT INTO visit VALUES (n); SELECT 5';
-CREATE PROCEDURE total(OUT sum int, least_n int, INOUT note text DEFAULT 'seen') LANGUAGE plpgsql AS $$
+CREATE PROCEDURE total(OUT sum int, least_n int, INOUT note text DEFAULT 'seen'::text) LANGUAGE plpgsql AS $$
 BEGIN SELECT sum(n) INTO sum FROM visit WHERE n >= least_n; note := note || '!'; END $$;
 CREATE PROCEDURE bump(INOUT int) LANGUAGE sql AS 'CALL arrive($1); SELECT $1 + 1';
 CREATE PROCEDURE run(q text) LANGUAGE plpgsql AS 'BEGIN EXECUTE q; RETURN; END';
