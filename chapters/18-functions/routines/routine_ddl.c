@@ -49,6 +49,21 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
     return STATUS_OK;
 }
 
+/* A body in SQL has no variables that could take a procedure's outputs. `call` may be NULL. */
+static enum status check_call(struct ddl *ddl, const RoutineDescriptor *routine,
+                              const struct ast_expr *call) {
+    if (!call) return STATUS_OK;
+    struct ast_signature signature = {{call->schema, call->name, 0}, .class = AST_ONLY_PROCEDURE};
+    const struct sql_table *called;
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_6, "CALL"));
+    if (routine->plpgsql || !tree_of(ddl)->body || !routine_checks_bodies(ddl)) return STATUS_OK;
+    enum status status = routine_find(ddl, &signature, true, &called);
+    if (status == STATUS_OK && called->routines[0]->n_outputs > 0)
+        return ROUTINE_REFUSE(
+            ddl, "calling procedures with output arguments is not supported in SQL functions");
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* Applies the statement's options, and parses the body. The routine must have its ID. */
 static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     const struct ast_function *tree = tree_of(ddl);
@@ -70,8 +85,7 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     if (tree->is_return && !routine->plpgsql) TRY(routine_pin_body(ddl, routine));
     TRY(routine_parse(ddl->arena, ddl->context, routine, &program, ddl->error));
     for (uint32_t i = 0; i < program.query_count; i++)
-        if (routine_call_of(program.queries[i]->statement))
-            TRY(ddl_require_level(ddl, FEATURE_LEVEL_6, "CALL"));
+        TRY(check_call(ddl, routine, routine_call_of(program.queries[i]->statement)));
     if (!routine->plpgsql && program.result != PL_VOID && program.query_count == 0)
         return ROUTINE_INVALID(ddl, "return type mismatch in function: it has no statement");
     routine->self_contained =

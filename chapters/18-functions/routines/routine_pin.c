@@ -14,7 +14,7 @@ static bool tracks_uses(const struct ddl *ddl) {
 
 /* pg_dump turns this off, and may create a function before what it needs. Its texts have been
  * pinned already. */
-static bool checks_bodies(const struct ddl *ddl) {
+bool routine_checks_bodies(const struct ddl *ddl) {
     return !sql_is_among(slice_of_string(sql_setting(ddl->context, "check_function_bodies")),
                          " off false ");
 }
@@ -46,7 +46,7 @@ enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine, Rou
     if (status == STATUS_OK)
         return write_out(ddl, arg->default_text, build, &arg->default_text, &routine->uses,
                          &routine->n_uses);
-    if (status != STATUS_INVALID || checks_bodies(ddl) ||
+    if (status != STATUS_INVALID || routine_checks_bodies(ddl) ||
         !sql_is_among(slice_of_string(ddl->error->sqlstate), " 42883 42P01 "))
         return status;
     sql_error_clear(ddl->error);
@@ -80,9 +80,9 @@ enum status routine_pin_body(struct ddl *ddl, RoutineDescriptor *routine) {
     /* Unlike in PostgreSQL, a body may call itself, or name an object that is created later. */
     const char *undefined = " 3F000 42703 42704 42883 42P01 ";
     struct slice sqlstate = slice_of_string(ddl->error->sqlstate);
-    bool tolerated =
-        sql_is_among(sqlstate, undefined) ||
-        (!checks_bodies(ddl) && sql_is_among(sqlstate, " 22P02 42702 42803 42804 42846 42P10 "));
+    bool tolerated = sql_is_among(sqlstate, undefined) ||
+                     (!routine_checks_bodies(ddl) &&
+                      sql_is_among(sqlstate, " 22P02 42702 42803 42804 42846 42P10 "));
     if (status != STATUS_INVALID || !tolerated) return status;
     ddl_notice(ddl, ddl->error->sqlstate, "%s, so function %s will look up its names at each call",
                ddl->error->message, routine->name);

@@ -44,7 +44,8 @@ static enum status type_of(struct ddl *ddl, const struct ast_argument *argument,
                              ? column_type(ddl, type, &found)
                              : sql_bind_type(ddl_build(ddl), type, &found, ddl->error);
     *oid = status == STATUS_OK ? sql_type_oid(found.type) : SQL_RECORD_OID;
-    if (status != STATUS_INVALID || strcmp(ddl->error->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
+    if (status != STATUS_INVALID ||
+        !sql_is_among(slice_of_string(ddl->error->sqlstate), " 42704 3F000 "))
         return status;
     if (sql_system_has_table(ddl->context, type->schema, type->name))
         return ROUTINE_REFUSE(ddl, "the row type of a system catalog is not supported");

@@ -109,5 +109,7 @@ enum status routine_pin_body(struct ddl *ddl, RoutineDescriptor *routine) MUST_C
 enum status routine_pin_query(struct ddl *ddl, struct pl_frame *frame,
                               struct bound_statement **bound, char **out, uint64_t **uses,
                               size_t *use_count) MUST_CHECK;
+/* The setting check_function_bodies. */
+bool routine_checks_bodies(const struct ddl *ddl);
 
 #endif
