@@ -10,7 +10,7 @@ A step (see random_graphs.py) is SQL or one of these:
 Where Cairn only warns that a DROP breaks a function or trigger, the statement is rolled back and counts as refused."""
 from answers import Failure, ask, contrast, restore
 from cairntest import pgwire
-from generators.random_graphs import OBJECTS, Graphs, named, parts
+from generators.random_graphs import OBJECTS, Graphs, named, parts, result_table
 from seeded import EMPTY, main, shorten
 
 DEPENDENTS_EXIST = "2BP01"
@@ -34,7 +34,9 @@ class Player:
     def answers(self):
         objects = self.objects()
         calls = [f"SELECT {name}()" for name in named(objects, "fh")]
-        calls += [f"SELECT * FROM {name}()" for name in named(objects, "w")]
+        # Cairn refuses the rows of a table that has lost all its columns.
+        calls += [f"SELECT * FROM {name}()" for name in named(objects, "w")
+                  if parts(objects, result_table(objects, name), "ckenu")]
         calls += [f"CALL {name}(NULL)" for name in named(objects, "o")]
         for name in named(objects, "tvm"):
             columns = ", ".join(["0", *parts(objects, name, "cke")])

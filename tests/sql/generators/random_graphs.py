@@ -44,6 +44,10 @@ def parts(objects, whole, letters):
     return [name for parent, name, _ in objects if parent == bare(whole) and name[0] in letters]
 
 
+def result_table(objects, function):
+    return next(result for _, own, result in objects if own == bare(function)).split()[-1]
+
+
 class Graphs:
     def __init__(self, seed, play):
         self.random, self.play, self.count, self.objects = random.Random(seed), play, 0, []
@@ -104,7 +108,7 @@ class Graphs:
 
     def returned_column(self):
         function = self.any("w")
-        table = next(result for _, own, result in self.objects if own == bare(function)).split()[-1]
+        table = result_table(self.objects, function)
         return f"SELECT {self.part(table, 'ck')} FROM {function}(){self.pick(['', ' a'])}"
 
     def query(self):
