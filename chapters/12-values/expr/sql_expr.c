@@ -36,6 +36,10 @@ bool sql_expr_returns_rows(const struct sql_expr *expr) {
     return expr->kind == SQL_EXPR_CALL && expr->call.function->rows != NULL;
 }
 
+const struct sql_enum *sql_expr_checked_domain(const struct sql_expr *expr) {
+    return expr->kind == SQL_EXPR_CALL ? expr->call.domain : NULL;
+}
+
 static bool is_volatile_call(const struct sql_expr *node) {
     return node->kind == SQL_EXPR_CALL && node->call.function->volatility == SQL_VOLATILE;
 }
@@ -134,7 +138,8 @@ static bool needs_catalog(const struct sql_expr *expr) {
 }
 
 bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
-    return sql_expr_node_may_be_stored(expr) && !needs_catalog(expr);
+    return sql_expr_node_may_be_stored(expr) && !needs_catalog(expr) &&
+           !sql_expr_checked_domain(expr);
 }
 
 /* Functions such as encode() take a bytea as such. Casts, and functions of any type, may print
@@ -291,6 +296,9 @@ bool sql_expr_equal_at(struct pace *pace, const struct sql_expr *a, const struct
     pace_give_way(pace, STEPS_A_NODE);
     if (a->kind != b->kind || a->type != b->type || a->typmod != b->typmod) return false;
     if (a->negated != b->negated) return false;
+    if (sql_expr_checked_domain(a) && sql_expr_checked_domain(b))
+        return a->call.domain->type == b->call.domain->type &&
+               sql_expr_equal_at(pace, a->args[0], b->args[0]);
     if (a->kind == SQL_EXPR_IN && !a->quantified.test != !b->quantified.test)
         return b->quantified.test ? same_members(a, b) : same_members(b, a);
     if (a->arg_count != b->arg_count || !same_node(a, b)) return false;

@@ -58,6 +58,7 @@ struct sql_expr {
     bool negated;
     bool styled;        /* bound under another DateStyle or IntervalStyle than indexes use */
     uint16_t collation; /* bound: of a column, or a value of another query (enum sql_collation) */
+    uint32_t domain;    /* bound: the OID of the domain that its values belong to; 0: none */
     uint32_t arg_count;
     struct sql_expr **args;
     const struct sql_enum *enumeration; /* of a constant or cast whose type involves one */
@@ -86,6 +87,7 @@ struct sql_expr {
             /* AT TIME ZONE 'MSK' in a session. Indexes and ranges have no tz database and would use
              * today's offset, so this call is not folded, matched or pushed down. */
             bool zone_history;
+            const struct sql_enum *domain; /* it checks args[0] for this domain (sql_domain.h) */
         } call;
         struct {
             const struct sql_cast *cast; /* NULL: only the modifier is applied */
@@ -200,6 +202,8 @@ bool sql_expr_is_fixed(const struct sql_expr *expr);
 bool sql_expr_is_membership(const struct sql_expr *expr);
 /* A call of a function that returns rows: an operator calls it, not the evaluator. */
 bool sql_expr_returns_rows(const struct sql_expr *expr);
+/* The domain whose constraints this node checks, or NULL. */
+const struct sql_enum *sql_expr_checked_domain(const struct sql_expr *expr);
 /* Does it call a function that may answer otherwise each time? */
 bool sql_expr_is_volatile(const struct sql_expr *expr);
 /* Does what the node itself does depend on its arguments alone? */

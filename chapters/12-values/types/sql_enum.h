@@ -14,17 +14,21 @@
 
 enum { SQL_ENUM_LABELS_MAX = 2000 };
 
+/* A domain (sql_domain.h) is named, numbered and found like an enum type, so it has such an entry
+ * too. It has no labels, and no value has its `type`. */
 struct sql_enum {
     enum sql_type type;
     const char *schema, *name;
     const struct slice *values; /* in ascending order */
     uint32_t count;
+    const struct sql_table *domain; /* its descriptor; NULL: it is an enum type */
 };
 
 /* Identifies an enum type: by name, or by `type` if the name is NULL. */
 struct sql_enum_key {
     enum sql_type type;
     const char *schema, *name;
+    bool needs_usage; /* a user wrote the name: a domain requires USAGE on its schema */
 };
 /* NULL if none of the definitions matches. A name matches only with its schema. */
 const struct sql_enum *sql_enum_search(const struct sql_enum *enums, uint32_t count,

@@ -38,6 +38,7 @@ struct bound_column {
     uint64_t table_id;            /* 0: an expression */
     uint32_t column_id;           /* 0: an expression */
     enum sql_collation collation; /* NONE: that of the type */
+    uint32_t domain;              /* its OID; 0: none */
 };
 
 /* Queries whose rows are taken together. */

@@ -94,7 +94,7 @@ static enum status set_default(struct alter *alter) {
     }
     column->default_text = NULL;
     column->sequence_id = 0;
-    if (def.default_value == NULL || def.default_value->kind == AST_NULL) return STATUS_OK;
+    if (def.default_value == NULL) return STATUS_OK;
     return check_default(alter->binder, &def, column);
 }
 
@@ -186,9 +186,10 @@ static enum status set_type(struct alter *alter) {
     struct sql_table_column *column = &alter->columns[place];
     const char *written = column->default_text;
     TRY(bind_pin_default(binder, column));
-    TRY(bind_type(binder, alter->action->column.type, &column->type));
-    TRY(bind_collation(binder, alter->action->column.collate, column->type.type, SQL_COLLATION_NONE,
-                       &column->collation));
+    TRY(bind_column_type(binder, &alter->action->column, column));
+    if (column->domain && column->generation >= AST_IDENTITY)
+        return sql_error_set(binder->error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "identity column type must be smallint, integer, or bigint");
     if (is_key(alter->table, place)) TRY(bind_check_indexable(binder, column->type.type));
     enum status status = bind_default(binder, column, &ignored);
     if (status != STATUS_INVALID ||

@@ -82,7 +82,9 @@ static enum status bind_table_in(struct binder *binder, const struct ast_copy *c
         if (table->columns[c].hidden) continue;
         for (uint32_t i = 0; i < count; i++) {
             struct scope_column column = {.index = i};
-            if (columns[i] == c) value = scope_column_expr(binder, &column, 0);
+            if (columns[i] != c) continue;
+            value = scope_column_expr(binder, &column, 0);
+            TRY(bind_domain(binder, table->columns[c].domain, &value));
         }
         if (value == NULL) TRY(bind_default(binder, &table->columns[c], &value));
         bind_add_output(binder, value, table->columns[c].name);

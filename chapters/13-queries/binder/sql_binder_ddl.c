@@ -89,7 +89,8 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
         column->default_text = sql_expr_text(binder->arena, written);
         return STATUS_OK;
     }
-    bool null = def->default_value->kind == AST_NULL;
+    /* DEFAULT NULL overrides the default of a domain. */
+    bool null = def->default_value->kind == AST_NULL && column->domain == 0;
     column->default_text = null ? NULL : default_text(binder, def, written);
     if (null) return STATUS_OK;
     /* Dates and enum types inside the expression must not depend on the reader's settings. */
@@ -130,7 +131,7 @@ enum status bind_column_sequence(struct binder *binder, const struct ast_column_
             "conflicting NULL/NOT NULL declarations for column \"%s\" of table \"%s\"", def->name,
             table->name);
     }
-    if (type != SQL_INT2 && type != SQL_INT4 && type != SQL_INT8) {
+    if (column->domain || (type != SQL_INT2 && type != SQL_INT4 && type != SQL_INT8)) {
         return sql_error_set(binder->error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "identity column type must be smallint, integer, or bigint");
     }
@@ -153,10 +154,11 @@ static enum status bind_column_def(struct binder *binder, const struct ast_colum
     }
     if (*serial) {
         out->type.typmod = -1;
+        TRY(bind_collation(binder, def->collate, out->type.type, SQL_COLLATION_NONE,
+                           &out->collation));
     } else {
-        TRY(bind_type(binder, def->type, &out->type));
+        TRY(bind_column_type(binder, def, out));
     }
-    TRY(bind_collation(binder, def->collate, out->type.type, SQL_COLLATION_NONE, &out->collation));
     if (def->default_value == NULL) return STATUS_OK;
     if (out->generation != AST_STORED) return check_default(binder, def, out);
     out->default_text = arena_string(binder->arena, def->default_text);
@@ -252,7 +254,7 @@ static const char *only_column(const struct sql_expr *expr, const char *found, b
 static const char *new_check_name(struct binder *binder, const struct sql_table *table,
                                   const struct sql_expr *condition) {
     bool several = false;
-    const char *column = only_column(condition, NULL, &several);
+    const char *column = table->kind == AST_DOMAIN ? NULL : only_column(condition, NULL, &several);
     const char *label = "check";
     for (uint32_t i = 1;; i++) {
         const char *name = bind_object_name(binder, table->name, column, label);

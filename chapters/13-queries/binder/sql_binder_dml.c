@@ -120,8 +120,7 @@ static enum status insert_row(struct binder *binder, struct insert_map *map,
         struct sql_expr *value = NULL;
         TRY(check_given(binder, map, target));
         TRY(bind_expr_in(binder, row->items[i], "VALUES", &value));
-        TRY(sql_build_assignment(binder->build, value, target->type, target->name, &out[column],
-                                 binder->error));
+        TRY(bind_column_value(binder, target, value, &out[column]));
     }
     for (uint32_t column = 0; column < map->visible_count; column++) {
         if (map->sources[column] >= 0) continue;
@@ -184,8 +183,7 @@ static enum status query_value(struct binder *binder, struct bound_select *query
     struct sql_expr *value = NULL;
     if (output->expr != NULL && output->expr->type == SQL_UNKNOWN) {
         value = output->expr;
-        TRY(sql_build_assignment(binder->build, value, target->type, target->name, out,
-                                 binder->error));
+        TRY(bind_column_value(binder, target, value, out));
         TRY(sql_build_output(binder->build, output->expr, &output->expr, binder->error));
         output->column.type = (struct sql_typed){output->expr->type, output->expr->typmod};
         return STATUS_OK;
@@ -193,8 +191,8 @@ static enum status query_value(struct binder *binder, struct bound_select *query
     int position = output->expr != NULL ? output->expr->position : 0;
     value = sql_build_column(binder->build, 0, index, output->column.type, output->column.name,
                              position);
-    return sql_build_assignment(binder->build, value, target->type, target->name, out,
-                                binder->error);
+    value->domain = output->column.domain;
+    return bind_column_value(binder, target, value, out);
 }
 
 static enum status insert_query(struct binder *binder, const struct ast_insert *insert,
@@ -325,8 +323,7 @@ static enum status bind_assignment(struct binder *binder, const struct sql_table
             TRY(bind_row_query(binder, assignment->value, (uint32_t)assignment->row_width, row));
         value = (*row)[assignment->row_column];
     }
-    return sql_build_assignment(binder->build, value, target->type, target->name, &out->value,
-                                binder->error);
+    return bind_column_value(binder, target, value, &out->value);
 }
 
 enum status bind_assignments(struct binder *binder, const struct sql_table *table,

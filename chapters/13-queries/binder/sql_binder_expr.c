@@ -55,9 +55,13 @@ enum status bind_qualify(struct binder *binder, const char *schema, int position
 }
 
 /* Stored texts name an enum type with its schema. NOT_FOUND leaves the error alone. */
-static enum status bind_enum(struct binder *binder, const struct ast_type *type,
-                             enum sql_type *out) {
-    struct sql_enum_key key = {.schema = type->schema, .name = type->name};
+static enum status bind_enum(struct binder *binder, const struct ast_type *type, enum sql_type *out,
+                             const struct sql_table **domain) {
+    const struct sql_variables *variables = binder->build->variables;
+    bool is_stored =
+        binder->build->stored_text || type->has_typmod || (variables && variables->is_stored);
+    struct sql_enum_key key = {
+        .schema = type->schema, .name = type->name, .needs_usage = !is_stored};
     struct sql_expansions *expansions = binder->build->expansions;
     const struct sql_enum *found;
     enum status status = sql_build_find_enum(binder->build, key, &found, binder->error);
@@ -66,6 +70,13 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
     key.name += array;
     TRY(array ? sql_build_find_enum(binder->build, key, &found, binder->error) : status);
     *out = array ? SQL_ARRAY(found->type) : found->type;
+    *domain = found->domain;
+    if (found->domain && (array || type->array))
+        return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "arrays of domains are not supported");
+    if (type->modifier_count > 0)
+        return sql_error_set_at(binder->error, type->position, SQLSTATE_SYNTAX_ERROR,
+                                "type modifier is not allowed for type \"%s\"", type->name);
     if (!sql_enum_search(binder->enums, binder->enum_count,
                          (struct sql_enum_key){.type = found->type}))
         BIND_APPEND(binder, binder->enums, binder->enum_count, *found);
@@ -80,11 +91,17 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
 }
 
 enum status bind_type(struct binder *binder, const struct ast_type *type, struct sql_typed *out) {
+    return bind_declared_type(binder, type, out, &(uint32_t){0});
+}
+
+enum status bind_declared_type(struct binder *binder, const struct ast_type *type,
+                               struct sql_typed *out, uint32_t *domain) {
+    const struct sql_table *definition = NULL;
     const char *name = type->name;
     bool found = (!type->schema || strcmp(type->schema, "pg_catalog") == 0) &&
                  sql_type_by_name(slice_of_string(name), &out->type);
     if (!found) {
-        enum status status = bind_enum(binder, type, &out->type);
+        enum status status = bind_enum(binder, type, &out->type, &definition);
         found = status == STATUS_OK;
         TRY(status == STATUS_NOT_FOUND ? bind_qualify(binder, type->schema, type->position, &name)
                                        : status);
@@ -104,6 +121,8 @@ enum status bind_type(struct binder *binder, const struct ast_type *type, struct
                              &out->typmod, binder->error));
     if (type->has_typmod) out->typmod = type->typmod;
     if (type->array && !sql_type_is_array(out->type)) out->type = SQL_ARRAY(out->type);
+    *domain = definition ? out->type : 0;
+    if (definition) *out = definition->columns->type;
     return STATUS_OK;
 }
 
@@ -417,7 +436,8 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
                              struct sql_expr **out) {
     struct sql_typed type;
     struct sql_expr *arg = NULL;
-    TRY(bind_type(binder, expr->type, &type));
+    uint32_t domain;
+    TRY(bind_declared_type(binder, expr->type, &type, &domain));
     if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type)) {
         struct sql_typed element = {sql_type_element(type.type), type.typmod};
         TRY(bind_array(binder, expr->args.items[0], element, &arg));
@@ -426,7 +446,9 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
     }
     if (sql_type_info(type.type)->category == 'N')
         TRY(bind_as_regtype(binder, expr->args.items[0], &arg));
-    return sql_build_cast(binder->build, arg, type, expr->position, out, binder->error);
+    TRY(sql_build_cast(binder->build, arg, type, expr->position, out, binder->error));
+    if (domain == 0) *out = sql_build_base_value(binder->build, *out);
+    return bind_domain(binder, domain, out);
 }
 
 /* ---- any expression ------------------------------------------------------------------------- */

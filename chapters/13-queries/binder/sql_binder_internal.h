@@ -5,6 +5,7 @@
 #include "sql_ast_access.h"
 #include "sql_binder.h"
 #include "sql_build_internal.h"
+#include "sql_domain.h"
 #include "sql_routine.h"
 
 /* ---- scopes: what names may refer to -------------------------------------------------------- */
@@ -229,6 +230,9 @@ enum status bind_condition(struct binder *binder, const struct ast_expr *expr, c
                            uint32_t *count) MUST_CHECK;
 enum status bind_type(struct binder *binder, const struct ast_type *type,
                       struct sql_typed *out) MUST_CHECK;
+/* See sql_bind_declared_type. */
+enum status bind_declared_type(struct binder *binder, const struct ast_type *type,
+                               struct sql_typed *out, uint32_t *domain) MUST_CHECK;
 /* COLLATE on a column or an index. *out is NONE unless it changes the collation that the value
  * has anyway: `inherited`, or that of the type. 42804 for a type that has none. */
 enum status bind_collation(struct binder *binder, struct ast_collate collate, enum sql_type type,
@@ -402,6 +406,22 @@ enum status bind_column_sequence(struct binder *binder, const struct ast_column_
                                  const struct sql_table *table, bool serial,
                                  struct sql_table_column *column,
                                  struct bound_sequence *out) MUST_CHECK;
+
+/* ---- domains (sql_binder_domain.c) ----------------------------------------------------------- */
+
+/* The column "value" of the domain with this OID. */
+enum status bind_domain_value(struct binder *binder, uint32_t domain,
+                              const struct sql_table_column **out) MUST_CHECK;
+/* Sets the column's type, domain and collation. */
+enum status bind_column_type(struct binder *binder, const struct ast_column_def *def,
+                             struct sql_table_column *column) MUST_CHECK;
+/* As sql_build_domain, and records the side effects of the checks. */
+enum status bind_domain(struct binder *binder, uint32_t domain, struct sql_expr **value) MUST_CHECK;
+/* Converts a value to the column's type and domain. */
+enum status bind_column_value(struct binder *binder, const struct sql_table_column *column,
+                              struct sql_expr *value, struct sql_expr **out) MUST_CHECK;
+enum status bind_param(struct binder *binder, const struct ast_expr *param,
+                       struct sql_expr **out) MUST_CHECK;
 
 /* ---- side effects (sql_binder_effects.c) ----------------------------------------------------- */
 

@@ -11,8 +11,9 @@ enum status sql_bind_types_in(struct sql_build *build, const struct ast_type *co
     struct binder binder = {.build = build, .arena = build->arena, .error = error};
     for (size_t i = 0; i < count; i++) {
         struct sql_typed type;
-        TRY(bind_type(&binder, types[i], &type));
-        oids[i] = sql_type_oid(type.type);
+        uint32_t domain;
+        TRY(bind_declared_type(&binder, types[i], &type, &domain));
+        oids[i] = sql_declared_oid(sql_type_oid(type.type), domain);
     }
     return STATUS_OK;
 }

@@ -47,7 +47,8 @@ static enum status fields_of_table(struct binder *binder, const struct ast_expr 
                       (struct sql_mention){SQL_MENTION_NAME, name.position, .id = table->id});
     for (uint32_t i = 0; i < table->column_count; i++) {
         const struct sql_table_column *column = &table->columns[i];
-        struct bound_column field = {.name = column->name, .type = column->type};
+        struct bound_column field = {
+            .name = column->name, .type = column->type, .domain = column->domain};
         if (sql_column_is_visible(column))
             BIND_APPEND(binder, out->fields, out->field_count, field);
     }
@@ -59,7 +60,7 @@ static enum status fields_of_alias(struct binder *binder, const struct ast_from 
     TRY(bind_check_count(binder, from->alias_columns.count, "column definitions"));
     for (size_t i = 0; i < from->alias_columns.count; i++) {
         struct bound_column field = {.name = from->alias_columns.items[i]};
-        TRY(bind_type(binder, from->alias_types[i], &field.type));
+        TRY(bind_declared_type(binder, from->alias_types[i], &field.type, &field.domain));
         BIND_APPEND(binder, out->fields, out->field_count, field);
     }
     return STATUS_OK;
@@ -117,6 +118,7 @@ enum status bind_record_fields(struct binder *binder, const struct bound_record 
         /* The modifier is applied as in an assignment, which does not truncate. */
         TRY(sql_build_cast(build, value, SQL_TYPED(field->type.type), 0, &value, binder->error));
         TRY(sql_build_assignment(build, value, field->type, field->name, &value, binder->error));
+        TRY(bind_domain(binder, field->domain, &value));
         bind_add_output(binder, value, field->name);
     }
     if (record->source->ordinality) bind_add_output(binder, outputs[1].expr, "ordinality");

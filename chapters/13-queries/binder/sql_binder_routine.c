@@ -202,6 +202,7 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     *out =
         sql_build_node(binder->build, SQL_EXPR_CALL, function->result, count + 1, call->position);
     (*out)->call.function = function;
+    (*out)->domain = routine->result_domain_oid;
     (*out)->call.unicode = binder->build->unicode;
     RoutineDescriptor definition = *routine;
     TRY(add_enums(binder, &definition));
@@ -211,6 +212,7 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
                                                       sql_routine_type(routine->args[i]->type_oid),
                                                       &(*out)->args[i], binder->error)
                                  : bind_default_argument(binder, routine, i, &(*out)->args[i]));
+        TRY(bind_domain(binder, routine->args[i]->domain_oid, &(*out)->args[i]));
     }
     if (descriptor) note_call(binder, call, descriptor);
     return STATUS_OK;
@@ -258,9 +260,7 @@ static bool is_in_scope(const struct binder *binder, const char *table, const ch
 
 enum status bind_name(struct binder *binder, const struct ast_expr *name, struct sql_expr **out) {
     struct sql_variables *variables = variables_of(binder);
-    if (!variables && name->kind == AST_PARAM)
-        return sql_build_param(binder->build, name->param_number, name->position, out,
-                               binder->error);
+    if (!variables && name->kind == AST_PARAM) return bind_param(binder, name, out);
     if (!variables) return bind_column(binder, name, out);
     struct sql_expansions *expansions = binder->build->expansions;
     size_t mention_count = expansions ? expansions->mention_count : 0;

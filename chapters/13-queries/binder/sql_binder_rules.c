@@ -71,6 +71,7 @@ static enum status bind_stored_value(struct arena *arena, const struct sql_table
     TRY(sql_bind_table_expr(arena, table, column->default_text, "column generation expressions",
                             &value, error));
     TRY(sql_build_assignment(&build, value, column->type, column->name, &value, error));
+    TRY(sql_build_domain(&build, column->domain, &value, error));
     column->bound_value = value;
     return STATUS_OK;
 }
@@ -118,14 +119,15 @@ static enum status bind_stored_default(struct binder *binder, const struct sql_t
 
 enum status bind_default(struct binder *binder, const struct sql_table_column *column,
                          struct sql_expr **out) {
-    struct sql_expr *expr = NULL;
-    if (column->default_text == NULL || column->generation == AST_STORED) {
-        expr = sql_build_null(binder->build, 0);
-    } else {
-        TRY(bind_stored_default(binder, column, &expr));
-    }
-    return sql_build_assignment(binder->build, expr, column->type, column->name, out,
-                                binder->error);
+    struct sql_expr *expr = sql_build_null(binder->build, 0);
+    const struct sql_table_column *source = column;
+    if (column->generation == AST_STORED) /* a placeholder, which no domain checks */
+        return sql_build_assignment(binder->build, expr, column->type, column->name, out,
+                                    binder->error);
+    if (!column->default_text && column->domain)
+        TRY(bind_domain_value(binder, column->domain, &source));
+    if (source->default_text) TRY(bind_stored_default(binder, source, &expr));
+    return bind_column_value(binder, column, expr, out);
 }
 
 enum status sql_type_default(struct sql_build *build, const struct sql_table_column *column,

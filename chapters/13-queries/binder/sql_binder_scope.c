@@ -18,7 +18,8 @@ struct bound_relation bound_table_relation(struct binder *binder, const struct s
                                            .type = table->columns[i].type,
                                            .table_id = table->id,
                                            .column_id = table->columns[i].id,
-                                           .collation = table->columns[i].collation};
+                                           .collation = table->columns[i].collation,
+                                           .domain = table->columns[i].domain};
     }
     return (struct bound_relation){.kind = BOUND_TABLE,
                                    .name = alias != NULL ? alias : table->name,
@@ -326,6 +327,7 @@ struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_col
     struct sql_expr *expr = sql_build_column(binder->build, column->relation, column->index,
                                              bound->type, bound->name, position);
     expr->collation = (uint16_t)bound->collation;
+    expr->domain = bound->domain;
     return expr;
 }
 

@@ -232,6 +232,7 @@ struct bound_output *bind_add_output(struct binder *binder, struct sql_expr *exp
     }
     if (expr != NULL) output.column.type = (struct sql_typed){expr->type, expr->typmod};
     if (expr != NULL) output.column.collation = sql_expr_collation(expr);
+    if (expr != NULL) output.column.domain = expr->domain;
     BIND_APPEND(binder, select->outputs, select->output_count, output);
     return &select->outputs[select->output_count - 1];
 }

@@ -84,6 +84,13 @@ static enum status convert(struct binder *binder, struct bound_set *set,
     return STATUS_OK;
 }
 
+static uint32_t common_domain(const struct bound_set *set, uint32_t column) {
+    uint32_t domain = set->queries[0]->outputs[column].column.domain;
+    for (uint32_t i = 1; i < set->count; i++)
+        if (set->queries[i]->outputs[column].column.domain != domain) return 0;
+    return domain;
+}
+
 enum status bind_set(struct binder *binder, const struct ast_select *select,
                      struct bound_relation *out) {
     struct bound_set *set = ARENA_NEW(binder->arena, struct bound_set);
@@ -101,6 +108,8 @@ enum status bind_set(struct binder *binder, const struct ast_select *select,
         TRY(add_query(binder, select, i, set, &columns));
     }
     TRY(convert(binder, set, columns, set->queries[0]->visible_count));
+    for (uint32_t c = 0; c < set->queries[0]->visible_count; c++)
+        columns[c].domain = common_domain(set, c);
     *out = (struct bound_relation){.kind = BOUND_SET,
                                    .name = "*SELECT*",
                                    .set = set,

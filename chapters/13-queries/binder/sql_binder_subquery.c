@@ -20,6 +20,7 @@ struct sql_expr *bind_outer(struct binder *binder, struct block *block, struct s
     struct sql_expr *outer =
         sql_build_node(binder->build, SQL_EXPR_OUTER, value->type, 0, value->position);
     outer->typmod = value->typmod;
+    outer->domain = value->domain;
     outer->collation = (uint16_t)sql_expr_collation(value);
     for (uint32_t i = 0; i < select->outer_count && !sql_expr_is_volatile(value); i++) {
         outer->outer = select->outer[i].slot;
@@ -78,6 +79,7 @@ static enum status bind_plain(struct binder *binder, const struct ast_expr *expr
     *out = ask(binder, collects ? SQL_SUBQUERY_ARRAY : SQL_SUBQUERY_VALUE, query, type,
                expr->position);
     (*out)->collation = (uint16_t)query->outputs[0].column.collation;
+    (*out)->domain = query->outputs[0].column.domain;
     return STATUS_OK;
 }
 

@@ -16,6 +16,7 @@ struct sql_build {
     const struct sql_clock *clock; /* for literals; may be NULL */
     enum sql_type *param_types;    /* UNKNOWN until something settles it; grows in `arena` */
     uint32_t param_count;
+    uint32_t *param_domains; /* OIDs, of parameters that were declared with one; may be NULL */
     struct sql_expr **untyped_params; /* uses of a parameter before it had a type */
     size_t untyped_param_count;
     bool params_fixed;                 /* true: a number above param_count is an error */

@@ -55,8 +55,10 @@ enum status sql_build_enum_call(struct sql_build *build, struct slice name, stru
     if (arg_count == 0 || arg_count > 2) return STATUS_NOT_FOUND;
     struct sql_expr *last = args[arg_count - 1];
     enum sql_type type = args[0]->type == SQL_UNKNOWN ? last->type : args[0]->type;
-    if (sql_type_enum(type) && arg_count == 1 && slice_equal(name, SLICE_LITERAL("pg_typeof"))) {
-        struct slice text = slice_of_string(sql_build_type_name(build, type));
+    enum sql_type declared = last->domain ? last->domain : type;
+    if (sql_type_enum(declared) && arg_count == 1 &&
+        slice_equal(name, SLICE_LITERAL("pg_typeof"))) {
+        struct slice text = slice_of_string(sql_build_type_name(build, declared));
         struct sql_expr *format[] = {sql_build_string(build, SLICE_LITERAL("%s"), position),
                                      sql_build_string(build, text, position), last};
         /* The unused argument stays, because it may be an aggregate or return a set. */

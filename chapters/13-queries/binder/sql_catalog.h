@@ -42,6 +42,7 @@ struct sql_table_column {
     const char *name;
     const char *comment; /* NULL: none */
     struct sql_typed type;
+    uint32_t domain;              /* its OID, and `type` is its base type; 0: none */
     enum sql_collation collation; /* NONE: that of the type */
     bool not_null;
     bool becomes_not_null; /* a write-only NOT NULL */
@@ -180,9 +181,9 @@ struct sql_table {
     const uint64_t *referrers; /* ids of tables with foreign keys to this one, perhaps itself */
     uint32_t referrer_count;
     bool references_disabled; /* writes to it neither check foreign keys nor run their actions */
-    const uint64_t *uses;     /* IDs of the objects that a view's query names */
+    const uint64_t *uses; /* IDs of the objects that a view's query or a domain's default names */
     uint32_t use_count;
-    /* The enum types in its columns and expressions (sql_catalog_enum.h); of AST_TYPE, itself. */
+    /* The enum types and domains that it uses (sql_catalog_enum.h). A type lists itself first. */
     const struct sql_enum *enums;
     uint32_t enum_count;
     /* The stored functions that it uses (sql_routine.h); of AST_FUNCTION, itself. */

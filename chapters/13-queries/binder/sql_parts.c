@@ -108,7 +108,7 @@ void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *s
                       const char *name) {
     if (schema) copy->schema = schema;
     copy->name = name ? name : sql_object_name(copy);
-    if (copy->kind == AST_TYPE) {
+    if (sql_kind_is(copy->kind, AST_TYPE)) {
         SQL_EDIT(struct sql_enum, copy->enums[0])->schema = copy->schema;
         SQL_EDIT(struct sql_enum, copy->enums[0])->name = copy->name;
     } else if (copy->kind == AST_FUNCTION) {

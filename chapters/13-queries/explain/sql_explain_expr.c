@@ -150,7 +150,8 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
                            struct buf *out) {
     static const char *const bare[] = {"CURRENT_DATE",   "CURRENT_TIMESTAMP", "LOCALTIME",
                                        "LOCALTIMESTAMP", "CURRENT_USER",      "SESSION_USER",
-                                       "USER",           "CURRENT_CATALOG",   "CURRENT_TIME"};
+                                       "USER",           "CURRENT_CATALOG",   "CURRENT_TIME",
+                                       "VALUE"};
     const char *name = expr->call.function->name;
     for (size_t i = 0; i < ARRAY_LEN(bare); i++) {
         if (strcasecmp(name, bare[i]) != 0) continue;
@@ -247,6 +248,15 @@ static void print_cast(const struct sql_expr *expr, const struct explain_scope *
     print_operand(expr, 0, scope, out);
     buf_append_string(out, bare ? "::" : ")::");
     print_type_of(expr, out);
+}
+
+static void print_domain_cast(const struct sql_expr *expr, const struct explain_scope *scope,
+                              struct buf *out) {
+    bool bare = scope->style == EXPLAIN_PRETTY;
+    if (!bare) buf_append_byte(out, '(');
+    print_operand(expr, 0, scope, out);
+    buf_append_string(out, bare ? "::" : ")::");
+    sql_put_qualified(out, expr->call.domain->schema, expr->call.domain->name);
 }
 
 static void print_case(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -389,7 +399,7 @@ void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope
         buf_printf(out, "$%u", expr->param + 1);
         break;
     case SQL_EXPR_CALL:
-        print_call(expr, scope, out);
+        (expr->call.domain ? print_domain_cast : print_call)(expr, scope, out);
         break;
     case SQL_EXPR_CAST:
         print_cast(expr, scope, out);

@@ -153,6 +153,7 @@ enum ast_statement_kind {
     AST_REFRESH,
     AST_CREATE_TYPE,
     AST_ALTER_TYPE,
+    AST_CREATE_DOMAIN, /* create_table, with the single column "value" */
     AST_EXTENSION,
     AST_COMMENT,
     AST_SET_OWNER,

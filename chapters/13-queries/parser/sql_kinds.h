@@ -15,6 +15,7 @@ enum ast_relation_kind {
     AST_TYPE,
     AST_FUNCTION,
     AST_MATERIALIZED_VIEW,
+    AST_DOMAIN,
     AST_RELATION_KINDS
 };
 
@@ -28,7 +29,7 @@ struct sql_kind {
     int rank;             /* a descriptor embeds copies only of objects of a higher rank */
 };
 
-enum { SQL_RANK_MAX = 2 };
+enum { SQL_RANK_MAX = 3 };
 
 static inline const struct sql_kind *sql_kind(enum ast_relation_kind kind) {
 #define TAGS(words) "DROP " words, "ALTER " words
@@ -38,13 +39,19 @@ static inline const struct sql_kind *sql_kind(enum ast_relation_kind kind) {
         {"view", TAGS("VIEW"), 1259, "42P01", "42P07", .relkind = "v"},
         {"schema", TAGS("SCHEMA"), 2615, "3F000", "42P06", .rank = 0},
         {"index", TAGS("INDEX"), 1259, "42P01", "42P07", .relkind = "i"},
-        {"type", TAGS("TYPE"), 1247, "42704", "42710", .rank = 2},
+        {"type", TAGS("TYPE"), 1247, "42704", "42710", .rank = 3},
         {"function", TAGS("FUNCTION"), 1255, "42883", "42723", .has_own_grammar = true, .rank = 1},
         {"materialized view", TAGS("MATERIALIZED VIEW"), 1259, "42P01", "42P07", .relkind = "m",
          .has_rows = true},
+        {"type", TAGS("DOMAIN"), 1247, "42704", "42710", .rank = 2}, /* as messages call it */
     };
 #undef TAGS
     return &kinds[kind];
+}
+
+/* May a statement about the kind `written` name an object of this kind? A domain is a type too. */
+static inline bool sql_kind_is(enum ast_relation_kind kind, enum ast_relation_kind written) {
+    return kind == written || (kind == AST_DOMAIN && written == AST_TYPE);
 }
 
 #endif

@@ -201,6 +201,8 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
         create_schema(parser, statement);
     } else if (!temporary && parser_accept(parser, KW_TYPE)) {
         parser_create_type(parser, statement);
+    } else if (!temporary && parser_accept_word(parser, "domain")) {
+        parser_create_domain(parser, statement);
     } else if (!temporary && parser_accept_word(parser, "extension")) {
         extension(parser, statement, "CREATE EXTENSION", KW_CREATE);
     } else if (parser_accept(parser, KW_SEQUENCE)) {
@@ -223,6 +225,8 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
         if (!sql_kind(*kind)->has_own_grammar && parser_accept_word(parser, sql_kind(*kind)->name))
             return true;
     }
+    *kind = AST_DOMAIN;
+    if (parser_accept_word(parser, "domain")) return true;
     *kind = AST_MATERIALIZED_VIEW;
     if (parser_accept(parser, KW_MATERIALIZED)) {
         parser_expect(parser, KW_VIEW);
@@ -266,7 +270,8 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
-    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
+    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options ||
+               (renames && kind != AST_DOMAIN)) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);
@@ -293,6 +298,8 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
     } else if (parser_accept(parser, KW_CONSTRAINT)) {
         on->constraint = parser_name(parser);
         parser_expect(parser, KW_ON);
+        if (parser_at_name_ahead(parser, 1) && parser_accept_word(parser, "domain"))
+            on->kind = AST_DOMAIN;
         on->relation = parser_relation(parser);
     } else if (parser_accept_word(parser, "extension")) {
         extension(parser, statement, "COMMENT", KW_COMMENT);

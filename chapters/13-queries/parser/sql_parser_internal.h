@@ -59,6 +59,8 @@ struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value);
 void parser_interval_fields(struct parser *parser, struct ast_type *type);
 /* COLLATE "C", if it stands here. Collations that do not sort by bytes are refused. */
 struct ast_collate parser_collation(struct parser *parser);
+/* After CREATE DOMAIN. */
+void parser_create_domain(struct parser *parser, struct ast_statement *statement);
 /* After CREATE TYPE, and after ALTER TYPE name. */
 void parser_create_type(struct parser *parser, struct ast_statement *statement);
 void parser_alter_type(struct parser *parser, struct ast_statement *statement,

@@ -289,6 +289,22 @@ static void column_def(struct parser *parser, struct ast_create_table *table) {
     table->columns[table->column_count++] = *column;
 }
 
+/* A domain takes a column's clauses. The binder refuses those that need a table. */
+void parser_create_domain(struct parser *parser, struct ast_statement *statement) {
+    struct ast_create_table *create = ARENA_NEW(parser->arena, struct ast_create_table);
+    struct ast_column_def *value = ARENA_NEW(parser->arena, struct ast_column_def);
+    statement->kind = AST_CREATE_DOMAIN;
+    statement->create_table = create;
+    create->relation = parser_relation(parser);
+    create->columns = value;
+    create->column_count = 1;
+    (void)parser_accept(parser, KW_AS);
+    value->name = "value";
+    value->type = parser_type(parser);
+    while (!parser_at(parser, KW_GENERATED) && column_clause(parser, create, value)) {
+    }
+}
+
 /* ---- the list -------------------------------------------------------------------------------- */
 
 bool parser_at_table_constraint(struct parser *parser) {

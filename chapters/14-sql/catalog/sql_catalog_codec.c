@@ -46,6 +46,7 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     wire->type_oid = sql_type_oid(column->type.type);
     wire->typmod = column->type.typmod;
     wire->collation = column->collation;
+    wire->domain_oid = column->domain;
     wire->not_null = column->not_null;
     wire->hidden = column->hidden;
     wire->write_only = column->state == SQL_WRITE_ONLY;
@@ -73,6 +74,14 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     return wire;
 }
 
+static ProtobufCBinaryData pack_domain(const struct sql_table *domain, struct arena *arena) {
+    struct buf bytes = BUF_INIT;
+    sql_table_encode(domain, &bytes);
+    struct slice copy = arena_dup_slice(arena, buf_slice(&bytes));
+    buf_deinit(&bytes);
+    return rpc_bytes(copy);
+}
+
 static void pack_enums(const struct sql_table *table, struct arena *arena, TableDescriptor *out) {
     out->n_enums = table->enum_count;
     out->enums = ARENA_ARRAY(arena, EnumDescriptor *, table->enum_count);
@@ -87,6 +96,8 @@ static void pack_enums(const struct sql_table *table, struct arena *arena, Table
         wire->values = ARENA_ARRAY(arena, ProtobufCBinaryData, from->count);
         for (uint32_t v = 0; v < from->count; v++)
             wire->values[v] = rpc_bytes(from->values[v]);
+        if (from->domain && table->kind != AST_DOMAIN)
+            wire->domain = pack_domain(from->domain, arena);
     }
 }
 
@@ -314,6 +325,7 @@ static bool copy_columns(const TableDescriptor *wire, struct arena *arena,
         to->comment = text_or_null(from->comment, arena);
         to->type.typmod = from->typmod;
         to->collation = (enum sql_collation)from->collation;
+        to->domain = from->domain_oid;
         to->not_null = from->not_null;
         to->hidden = from->hidden;
         to->state = state_of(from->write_only);
@@ -398,13 +410,27 @@ static bool copy_enums(const TableDescriptor *wire, struct arena *arena, struct 
         for (size_t v = 0; v < from->n_values; v++)
             values[v] = arena_dup_slice(arena, slice_of(from->values[v].data, from->values[v].len));
         enums[i] =
-            (struct sql_enum){(enum sql_type)from->oid, arena_strdup(arena, from->schema),
-                              arena_strdup(arena, from->name), values, (uint32_t)from->n_values};
+            (struct sql_enum){(enum sql_type)from->oid,        arena_strdup(arena, from->schema),
+                              arena_strdup(arena, from->name), values,
+                              (uint32_t)from->n_values,        NULL};
         if (!sql_type_is_enum(enums[i].type)) return false;
     }
     table->enums = enums;
     table->enum_count = (uint32_t)wire->n_enums;
+    if (wire->kind == AST_DOMAIN) return wire->n_enums > 0;
     return wire->kind != AST_TYPE || wire->n_enums == 1;
+}
+
+/* A domain holds no copy of another, so this recurses only once. */
+static enum status copy_domains(const TableDescriptor *wire, struct arena *arena,
+                                struct sql_table *table, struct sql_error *error) {
+    for (size_t i = 0; wire->kind != AST_DOMAIN && i < wire->n_enums; i++) {
+        if (wire->enums[i]->domain.len == 0) continue;
+        struct sql_table *domain = ARENA_NEW(arena, struct sql_table);
+        TRY(sql_table_decode(rpc_slice(wire->enums[i]->domain), arena, domain, error));
+        SQL_EDIT(struct sql_enum, table->enums[i])->domain = domain;
+    }
+    return STATUS_OK;
 }
 
 static void *copy_message(const ProtobufCMessage *message, struct arena *arena) {
@@ -542,7 +568,9 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     const char *on_index = valid ? text_or_null(wire->key_comment, arena) : NULL;
     const char *on_constraint = valid ? text_or_null(wire->key_constraint_comment, arena) : NULL;
     bool clustered = valid && wire->key_clustered;
+    enum status status = valid ? copy_domains(wire, arena, out, error) : STATUS_OK;
     arena_deinit(&scratch);
+    TRY(status);
     if (!valid) {
         sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
         return STATUS_CORRUPT;
@@ -552,6 +580,8 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
     SQL_EDIT(struct sql_index, out->indexes[0])->clustered = clustered;
+    if (out->kind == AST_DOMAIN)
+        SQL_EDIT(struct sql_enum, out->enums[0])->domain = arena_dup(arena, out, sizeof(*out));
     return STATUS_OK;
 }
 

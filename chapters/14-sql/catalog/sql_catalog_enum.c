@@ -17,8 +17,9 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
     view->pins = pins;
     TRY(status);
     *out = table->enums;
-    return table->kind == AST_TYPE && table->database_id == view->database_id ? STATUS_OK
-                                                                              : STATUS_NOT_FOUND;
+    return sql_kind_is(table->kind, AST_TYPE) && table->database_id == view->database_id
+               ? STATUS_OK
+               : STATUS_NOT_FOUND;
 }
 
 enum status sql_catalog_find_enum(struct sql_catalog_view *view, struct sql_enum_key key,

@@ -5,6 +5,7 @@
 
 #include "sql_ast_walk.h"
 #include "sql_catalog_codec.h"
+#include "sql_domain.h"
 #include "sql_parser.h"
 
 /* Has either a graph, or a view and a list. */
@@ -12,6 +13,7 @@ struct collector {
     const struct sql_graph *graph;
     struct sql_catalog_view *view;
     struct sql_dependencies list;
+    struct sql_enum *types; /* the renewed copies */
     const struct sql_table *table;
     struct sql_part part; /* whose dependencies are being added */
     struct arena *arena;
@@ -67,6 +69,7 @@ static void add_columns(struct collector *c, const struct sql_table *table, cons
 
 /* Of all the parts of a table that use a column, only a generated column needs CASCADE. */
 static void add_own_column(struct collector *c, uint32_t place) {
+    if (c->table->kind == AST_DOMAIN) return;
     add(c, (struct sql_part){c->table->id, SQL_PART_COLUMN, place},
         c->part.kind == SQL_PART_COLUMN ? SQL_DEPENDS_NORMAL : SQL_DEPENDS_AUTO);
 }
@@ -93,7 +96,8 @@ static enum status visit_name(void *arg, const struct ast_expr *node) {
         const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
         return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
     }
-    if (node->kind != AST_CALL || !node->schema) return STATUS_OK;
+    /* A function may embed a domain, so a domain lists the functions of its default in `uses`. */
+    if (node->kind != AST_CALL || !node->schema || table->kind == AST_DOMAIN) return STATUS_OK;
     for (uint32_t i = 0; i < table->routine_count; i++) {
         const RoutineDescriptor *routine = table->routines[i];
         if (strcmp(routine->name, node->name) == 0 && strcmp(routine->schema, node->schema) == 0)
@@ -115,6 +119,7 @@ static enum status collect_rule(struct collector *c, const struct sql_text *rule
     if (c->part.kind == SQL_PART_DEFAULT) {
         const char *rest = *rule->text;
         add_own_column(c, c->part.place);
+        if (c->table->kind == AST_DOMAIN) begin(c, SQL_PART_WHOLE, 0);
         for (uint64_t id = c->table->columns[c->part.place].sequence_id; id != 0;
              id = sql_default_next_relation(&rest))
             add(c, sql_whole(id), SQL_DEPENDS_NORMAL);
@@ -196,13 +201,14 @@ static enum status collect(struct collector *c) {
     if (table->kind == AST_FUNCTION) {
         const RoutineDescriptor *routine = table->routines[0];
         for (size_t i = 0; i < routine->n_args; i++)
-            add_type(c, sql_routine_type(routine->args[i]->type_oid));
-        add_type(c, sql_routine_type(routine->result_oid));
+            add_type(c, sql_routine_type(sql_argument_oid(routine->args[i])));
+        add_type(c, sql_routine_type(sql_result_oid(routine)));
         add_objects(c, routine->uses, routine->n_uses, SQL_DEPENDS_WEAK);
     }
     for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
-        if (!table->query) begin(c, SQL_PART_COLUMN, i);
-        add_type(c, table->columns[i].type.type);
+        const struct sql_table_column *column = &table->columns[i];
+        if (!table->query && table->kind != AST_DOMAIN) begin(c, SQL_PART_COLUMN, i);
+        add_type(c, column->domain ? column->domain : column->type.type);
     }
     for (size_t i = 0; i < texts.count; i++)
         if (texts.items[i].form == SQL_TEXT_RULE) TRY(collect_rule(c, &texts.items[i]));
@@ -249,6 +255,14 @@ enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables table
 
 /* ---- embedded copies ------------------------------------------------------------------------- */
 
+static void embed_type(struct collector *c, struct sql_table *table, struct sql_enum type) {
+    if (sql_enum_search(c->types, table->enum_count, (struct sql_enum_key){.type = type.type}))
+        return;
+    ARENA_GROW(c->arena, c->types, table->enum_count);
+    c->types[table->enum_count++] = type;
+    table->enums = c->types;
+}
+
 static enum status embed(struct collector *c, struct sql_table *table, uint64_t id) {
     struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(id)};
     struct sql_table object = {0};
@@ -256,11 +270,14 @@ static enum status embed(struct collector *c, struct sql_table *table, uint64_t 
         return STATUS_OK;
     TRY(sql_catalog_read_uncached(c->view->txn, id, c->arena, &object, c->error));
     if (sql_kind(object.kind)->rank <= sql_kind(table->kind)->rank) return STATUS_NOT_FOUND;
-    assert(object.kind == AST_TYPE || object.kind == AST_FUNCTION); /* a new kind needs a case */
-    if (object.kind == AST_TYPE)
-        *SQL_EDIT(struct sql_enum, table->enums[table->enum_count++]) = object.enums[0];
-    else
-        table->routines[table->routine_count++] = object.routines[0];
+    if (object.kind == AST_FUNCTION) table->routines[table->routine_count++] = object.routines[0];
+    for (uint32_t i = 0; i < object.enum_count; i++) {
+        /* A call checks its arguments against their domains, and a domain brings its enum types. */
+        const struct sql_table *domain = object.enums[i].domain;
+        if (object.kind == AST_TYPE) embed_type(c, table, object.enums[i]);
+        for (uint32_t k = 0; domain && k < domain->enum_count; k++)
+            embed_type(c, table, domain->enums[k]);
+    }
     return STATUS_OK;
 }
 
@@ -270,10 +287,8 @@ enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
     struct collector c = {.view = view, .table = table, .arena = arena, .error = error};
     enum status status = collect(&c);
     *out = c.list;
-    if (table->kind != AST_TYPE) {
-        table->enums = ARENA_ARRAY(arena, struct sql_enum, out->count);
-        table->enum_count = 0;
-    }
+    table->enum_count = 0;
+    if (sql_kind_is(table->kind, AST_TYPE)) embed_type(&c, table, table->enums[0]);
     if (table->kind != AST_FUNCTION) {
         table->routines = ARENA_ARRAY(arena, RoutineDescriptor *, out->count);
         table->routine_count = 0;

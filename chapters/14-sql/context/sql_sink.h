@@ -21,6 +21,7 @@ struct sql_result_column {
     uint64_t table_id;            /* 0: an expression */
     uint32_t column_id;           /* 0: an expression */
     enum sql_collation collation; /* for CREATE TABLE AS and CREATE VIEW */
+    uint32_t domain;              /* its OID, or 0; clients see only the base type */
 };
 
 /* How a session speaks to its client. All run on the session's coroutine; a status other than OK

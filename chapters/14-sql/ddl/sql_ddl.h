@@ -12,7 +12,7 @@ typedef enum status ddl_statement(struct ddl *ddl);
 ddl_statement ddl_create_table, ddl_create_as, ddl_alter_table, ddl_truncate, ddl_drop,
     ddl_drop_index, ddl_create_schema, ddl_create_sequence, ddl_alter_sequence, ddl_create_type,
     ddl_alter_type, ddl_extension, ddl_comment, ddl_set_owner, ddl_database, ddl_role, ddl_owned,
-    ddl_grant, ddl_reindex, ddl_refresh;
+    ddl_grant, ddl_reindex, ddl_refresh, ddl_create_domain;
 
 /* `arena`: for the execution. `tag` is already set, and changes only if it must say more. */
 enum status sql_ddl_execute(struct sql_context *context, ddl_statement *run,

@@ -89,7 +89,7 @@ static enum status check_rows(struct alter *alter, const struct sql_table *befor
         bool is_new = column->id >= before->next_column_id;
         bool holds =
             column->hidden || (is_new ? column->missing != NULL : before->columns[i].not_null);
-        bool all_null = is_new && column->default_text == NULL; /* the first row tells */
+        bool all_null = is_new && !column->default_text && !column->domain; /* one row tells */
         if (column->not_null && !holds && (all_null || !leave_to_job(alter)))
             TRY(check_not_null(alter, column));
     }
@@ -154,14 +154,17 @@ static enum status fill_missing(struct alter *alter, struct sql_table_column *co
     struct sql_expr *value;
     struct sql_datum missing;
     *each_row = column->generation != AST_DEFAULTED || column->sequence_id != 0;
-    if (column->default_text == NULL || *each_row) return STATUS_OK;
+    if ((!column->default_text && !column->domain) || *each_row) return STATUS_OK;
     TRY(sql_bind_default(ddl_build(ddl), column, &value, ddl->error));
     *each_row = sql_expr_is_volatile(value);
     if (*each_row) return STATUS_OK;
     struct sql_eval_context eval =
         sql_run_eval_context(ddl->context, &(struct sql_execution_request){0}, ddl->arena);
     txn_savepoint_id since = txn_savepoint(ddl->catalog->txn);
-    TRY(sql_expr_eval_datum(value, &eval, &missing, ddl->error));
+    /* A default that violates the domain is an error only if a row gets it. */
+    bool has_rows = true;
+    if (sql_expr_checked_domain(value)) TRY(find_row(alter, NULL, 0, &has_rows));
+    TRY(sql_expr_eval_datum(has_rows ? value : value->args[0], &eval, &missing, ddl->error));
     TRY(alter_check_unchanged(ddl, alter->table, since));
     if (!missing.is_null) column->missing = arena_dup(ddl->arena, &missing, sizeof(missing));
     return STATUS_OK;
@@ -306,7 +309,7 @@ static enum status check_materialized(struct ddl *ddl, const struct sql_table *v
 /* As in PostgreSQL, ALTER TABLE also does what other kinds of relation allow. */
 static bool accepts_kind(const struct ast_alter_table *statement, enum ast_relation_kind kind) {
     const struct ast_alter_action *first = statement->actions;
-    if (kind == statement->kind) return true;
+    if (sql_kind_is(kind, statement->kind)) return true;
     if (!sql_kind(kind)->relkind) return false;
     if (first->kind == AST_RENAME_TABLE)
         return (statement->kind == AST_TABLE || statement->kind == AST_INDEX) &&

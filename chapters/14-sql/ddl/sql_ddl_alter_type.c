@@ -113,6 +113,8 @@ enum status alter_set_type(struct alter *alter) {
     bool converts =
         alter->action->column.default_value != NULL || alter->conversions[place] != NULL ||
         !only_relabels(alter->table->columns[place].type, bound->table->columns[place].type);
+    uint32_t domain = bound->table->columns[place].domain;
+    converts |= domain != 0 && domain != alter->table->columns[place].domain;
     /* The collation decides what lower() and ILIKE give in indexes and constraints. */
     converts |= alter->table->columns[place].collation != bound->table->columns[place].collation;
     for (uint32_t i = 0; i < alter->table->column_count; i++) {

@@ -46,6 +46,7 @@ static void take_columns(struct ddl *ddl, const struct sql_prepared *prepared,
         columns[i].name = arena_strdup(ddl->arena, prepared->columns[i].name);
         columns[i].type = prepared->columns[i].type;
         columns[i].collation = prepared->columns[i].collation;
+        columns[i].domain = prepared->columns[i].domain;
     }
     columns[count] = (struct sql_table_column){.id = count + 1,
                                                .name = SQL_ROWID_NAME,

@@ -8,7 +8,9 @@ static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct s
                                   struct sql_part *part) {
     const struct ast_annotation *on = ddl->statement->annotation;
     TRY(ddl_find_object(ddl, on->kind, &on->relation, false, out, part));
-    if (ddl_kind_of(*out, *part) == on->kind || (any_kind && part->kind == SQL_PART_WHOLE))
+    any_kind &= on->kind != AST_DOMAIN && (*out)->kind != AST_DOMAIN;
+    if (sql_kind_is(ddl_kind_of(*out, *part), on->kind) ||
+        (any_kind && part->kind == SQL_PART_WHOLE))
         return STATUS_OK;
     return ddl_refuse_kind(ddl, on->relation.name, on->kind);
 }

@@ -22,7 +22,7 @@ enum status ddl_drop(struct ddl *ddl) {
         if (status == STATUS_NOT_FOUND) continue;
         TRY(status);
         enum ast_relation_kind kind = ddl_kind_of(object, part);
-        if (kind != statement->kind) {
+        if (!sql_kind_is(kind, statement->kind)) {
             status = ddl_refuse_kind(ddl, name->name, statement->kind);
             sql_error_hint(ddl->error, "Use %s to remove %s %s.", sql_kind(kind)->drop_tag,
                            kind == AST_INDEX ? "an" : "a", sql_kind(kind)->name);

@@ -1,6 +1,10 @@
-/* sql_ddl_enum.c - CREATE TYPE and ALTER TYPE ... ADD VALUE and RENAME VALUE. */
+/* sql_ddl_enum.c - CREATE TYPE, CREATE DOMAIN, and ALTER TYPE ... ADD VALUE and RENAME VALUE. */
 #include "feature_level.h"
+#include "sql_access.h"
+#include "sql_catalog_codec.h"
 #include "sql_ddl_alter.h"
+#include "sql_ddl_global.h"
+#include "sql_domain.h"
 #include "sql_roles.h"
 
 #define DUPLICATE_OBJECT "42710"
@@ -46,6 +50,17 @@ static enum status insert_label(struct ddl *ddl, struct sql_enum *type, struct s
     return sql_arena_check(ddl->arena, ddl->error);
 }
 
+/* Also sets type->type. */
+static enum status store_new_type(struct ddl *ddl, struct sql_table descriptor,
+                                  struct sql_enum *type) {
+    TRY(sql_catalog_new_id(ddl->catalog, &descriptor.id, ddl->error));
+    type->type = (enum sql_type)sql_table_oid(descriptor.id);
+    descriptor.enums = type;
+    descriptor.enum_count = 1;
+    descriptor.acl.owner = sql_roles_stored_owner(ddl->context);
+    return sql_catalog_create_table(ddl->catalog, &descriptor, ddl->error);
+}
+
 enum status ddl_create_type(struct ddl *ddl) {
     const struct ast_enum *create = ddl->statement->enumeration;
     struct slice *values = ARENA_ARRAY(ddl->arena, struct slice, create->label_count);
@@ -54,13 +69,37 @@ enum status ddl_create_type(struct ddl *ddl) {
     TRY(check_type_name(ddl, &create->name, &type));
     for (size_t i = 0; i < create->label_count; i++)
         TRY(insert_label(ddl, &type, values, type.count, create->labels[i]));
-    struct sql_table descriptor = ddl_rowless(AST_TYPE, type.schema, type.name);
-    TRY(sql_catalog_new_id(ddl->catalog, &descriptor.id, ddl->error));
-    type.type = (enum sql_type)sql_table_oid(descriptor.id);
-    descriptor.enums = &type;
-    descriptor.enum_count = 1;
-    descriptor.acl.owner = sql_roles_stored_owner(ddl->context);
-    return sql_catalog_create_table(ddl->catalog, &descriptor, ddl->error);
+    return store_new_type(ddl, ddl_rowless(AST_TYPE, type.schema, type.name), &type);
+}
+
+/* The end of the session would drop the domain, and with it columns of permanent tables. */
+static enum status refuse_temporary_default(struct ddl *ddl, const struct sql_table_column *value) {
+    const char *rest = value->default_text;
+    for (uint64_t id = value->sequence_id; id != 0; id = sql_default_next_relation(&rest)) {
+        struct sql_catalog_tables named = {0};
+        TRY(sql_catalog_read_some(ddl->catalog, (struct sql_catalog_ids){&id, 1}, ddl->arena,
+                                  &named, ddl->error));
+        if (named.count > 0 && ddl_is_temporary(named.items[0]))
+            return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "domains that use temporary objects are not supported");
+    }
+    return STATUS_OK;
+}
+
+enum status ddl_create_domain(struct ddl *ddl) {
+    const struct ast_create_table *create = ddl->statement->create_table;
+    struct sql_enum type = {0};
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_6, "CREATE DOMAIN"));
+    TRY(check_type_name(ddl, &create->relation, &type));
+    struct sql_table domain = ddl_rowless(AST_DOMAIN, type.schema, type.name);
+    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
+    TRY(sql_bind_domain(ddl_build(ddl), create, &domain, ddl->error));
+    TRY(sql_access_check_names(ddl->context, NULL, create->columns->default_value, ddl->error));
+    TRY(refuse_temporary_default(ddl, domain.columns));
+    TRY(store_new_type(ddl, domain, &type));
+    /* A check such as 't'::regclass binds here, but would make the descriptor unreadable. */
+    return sql_catalog_read_uncached(ddl->catalog->txn, sql_table_id(type.type), ddl->arena,
+                                     &(struct sql_table){0}, ddl->error);
 }
 
 static enum status change_definition(struct ddl *ddl, struct sql_enum *type) {

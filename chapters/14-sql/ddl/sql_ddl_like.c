@@ -84,10 +84,12 @@ static enum status copy_column(struct ddl *ddl, const struct sql_table *source,
                                      [AST_STORED] = AST_LIKE_GENERATED,
                                      [AST_IDENTITY] = AST_LIKE_IDENTITY,
                                      [AST_IDENTITY_ALWAYS] = AST_LIKE_IDENTITY};
-    *def = (struct ast_column_def){.name = column->name,
-                                   .type = type_of(ddl->arena, source, column->type),
-                                   .collate.collation = column->collation,
-                                   .not_null = column->not_null};
+    *def = (struct ast_column_def){
+        .name = column->name,
+        .type =
+            type_of(ddl->arena, source, column->domain ? SQL_TYPED(column->domain) : column->type),
+        .collate.collation = column->collation,
+        .not_null = column->not_null};
     if (!column->default_text || !(including & needs[column->generation])) return STATUS_OK;
     def->generation = column->generation;
     if (column->generation >= AST_IDENTITY) return copy_identity(ddl, column, def);

@@ -1,5 +1,6 @@
 /* sql_ddl_names.c - objects of any kind, as statements and messages name them. */
 #include "sql_ddl_global.h"
+#include "sql_domain.h"
 #include "sql_lexer.h"
 #include "sql_system.h"
 
@@ -74,7 +75,8 @@ enum status ddl_find_column(struct ddl *ddl, const struct sql_table *table, cons
 
 enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation_kind wanted) {
     return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s %s", name,
-                         wanted == AST_INDEX ? "an" : "a", sql_kind(wanted)->name);
+                         wanted == AST_INDEX ? "an" : "a",
+                         wanted == AST_DOMAIN ? "domain" : sql_kind(wanted)->name);
 }
 
 enum status ddl_require_free(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
@@ -125,7 +127,7 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct 
     if (table->kind != AST_FUNCTION) return whole;
     const char *args = "";
     for (size_t i = 0; i < table->routines[0]->n_args; i++) {
-        enum sql_type type = sql_routine_type(table->routines[0]->args[i]->type_oid);
+        enum sql_type type = sql_routine_type(sql_argument_oid(table->routines[0]->args[i]));
         const struct sql_enum *own =
             sql_enum_search(table->enums, table->enum_count, (struct sql_enum_key){.type = type});
         args = arena_printf(arena, "%s%s%s", args, i > 0 ? "," : "",

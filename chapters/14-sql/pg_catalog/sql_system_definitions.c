@@ -3,6 +3,7 @@
  * Schema tools compare that form with what they wrote. A descriptor's own bound expressions do not
  * serve, because their constants are folded. */
 #include "sql_binder.h"
+#include "sql_domain.h"
 #include "sql_index_method.h"
 #include "sql_system_internal.h"
 
@@ -13,11 +14,37 @@ static bool unqualify(void *arg, struct sql_expr *node) {
         if (system_is_visible(system, copy->schema, "")) copy->schema = "";
         node->call.function = copy;
     }
-    if (node->enumeration && system_is_enum_visible(system, node->enumeration)) {
-        struct sql_enum *copy = arena_dup(&system->arena, node->enumeration, sizeof(*copy));
+    const struct sql_enum **type =
+        sql_expr_checked_domain(node) ? &node->call.domain : &node->enumeration;
+    if (*type && system_is_enum_visible(system, *type)) {
+        struct sql_enum *copy = arena_dup(&system->arena, *type, sizeof(*copy));
         copy->schema = NULL;
-        node->enumeration = copy;
+        *type = copy;
     }
+    return true;
+}
+
+/* Built-in operators and functions take the base type of a domain. For an enum type, PostgreSQL
+ * finds none without the cast. */
+static bool cast_to_base(void *build, struct sql_expr *node) {
+    bool is_built_in =
+        node->kind == SQL_EXPR_CALL && !node->call.function->schema && !node->call.domain;
+    bool compares = node->kind == SQL_EXPR_IN || node->kind == SQL_EXPR_QUANTIFIED ||
+                    node->kind == SQL_EXPR_DISTINCT;
+    for (uint32_t i = 0; (is_built_in || compares) && i < node->arg_count; i++)
+        node->args[i] = sql_build_base_value(build, node->args[i]);
+    return true;
+}
+
+/* In a domain's check, VALUE is printed as a keyword, like CURRENT_DATE. */
+static bool spell_value(void *arg, struct sql_expr *node) {
+    static const struct sql_function value = {.name = "value"};
+    (void)arg;
+    if (node->kind == SQL_EXPR_COLUMN)
+        *node = (struct sql_expr){.kind = SQL_EXPR_CALL,
+                                  .type = node->type,
+                                  .position = node->position,
+                                  .call.function = &value};
     return true;
 }
 
@@ -59,6 +86,8 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
         return NULL;
     expr = sql_expr_copy(&system->arena, expr); /* BETWEEN shares a node */
     (void)sql_expr_walk(expr, replace_list, &build);
+    (void)sql_expr_walk(expr, cast_to_base, &build);
+    if (table->kind == AST_DOMAIN) (void)sql_expr_walk(expr, spell_value, NULL);
     (void)sql_expr_walk(expr, unqualify, system);
     return expr;
 }

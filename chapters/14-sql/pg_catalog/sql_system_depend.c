@@ -77,7 +77,9 @@ static void add_dependency(struct system_rows *rows, const struct sql_table *dep
 static void add_type_dependencies(struct system_rows *rows, const struct sql_table *table) {
     uint32_t oid = sql_table_oid(table->id);
     const struct system_relation *relation = system_find_relation(rows->system, oid);
-    uint32_t type = table->kind == AST_TYPE ? oid : relation ? system_row_type(relation) : 0;
+    uint32_t type = sql_kind_is(table->kind, AST_TYPE) ? oid
+                    : relation                         ? system_row_type(relation)
+                                                       : 0;
     if (type == 0) return;
     struct address element = {OID_PG_TYPE, type, 0};
     add_row(rows, (struct address){OID_PG_TYPE, type + 1, 0}, element, "i");
@@ -102,6 +104,9 @@ static void list_dependencies(struct system_rows *rows) {
     }
     for (size_t i = 0; rows->status == STATUS_OK && i < rows->system->constraint_count; i++) {
         const struct system_constraint *key = &rows->system->constraints[i];
+        if (key->table->kind == AST_DOMAIN)
+            add_row(rows, (struct address){OID_PG_CONSTRAINT, key->oid, 0},
+                    (struct address){OID_PG_TYPE, sql_table_oid(key->table->id), 0}, "a");
         if (key->index)
             add_row(rows, (struct address){OID_PG_CLASS, key->oid, 0},
                     (struct address){OID_PG_CONSTRAINT, key->oid, 0}, "i");

@@ -124,10 +124,14 @@ static const struct system_table standard[] = {
      "+dtd_identifier name, parameter_default varchar",
      system_list_nothing},
     {13104, "domains",
-     "domain_catalog name, domain_schema, domain_name, data_type varchar, " MODIFIERS("+")
+     "domain_catalog name, domain_schema, domain_name, data_type varchar, "
+     "+character_maximum_length int4, +character_octet_length, +character_set_catalog name=NULL, "
+     "+character_set_schema=NULL, +character_set_name=NULL, +collation_catalog, +collation_schema, "
+     "+collation_name, +numeric_precision int4, +numeric_precision_radix, +numeric_scale, "
+     "+datetime_precision, +interval_type varchar=NULL, +interval_precision int4=NULL, "
      "domain_default varchar, udt_catalog name, udt_schema, udt_name, " SCOPE
-     "+dtd_identifier name",
-     NULL},
+     "+dtd_identifier name=1",
+     system_list_domains},
 };
 /* clang-format on */
 

@@ -26,6 +26,7 @@ static const struct system_index {
     {"pg_index", "indrelid", SYSTEM_BY_OID},
     {"pg_constraint", "oid", SYSTEM_BY_OID},
     {"pg_constraint", "conrelid", SYSTEM_BY_OID},
+    {"pg_constraint", "contypid", SYSTEM_BY_OID},
     {"pg_constraint", "confrelid", SYSTEM_BY_PARENT},
     {"pg_sequence", "seqrelid", SYSTEM_BY_OID},
     {"pg_sequences", "sequencename", SYSTEM_BY_NAME},

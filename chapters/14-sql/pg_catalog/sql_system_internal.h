@@ -157,6 +157,9 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
 /* The same for a CHECK or an index predicate, with `bound` in place of NULL. */
 const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
                                         const char *text, const struct sql_expr *bound);
+/* The default of a column or domain, as the catalogs print it. NULL if there is none. */
+const char *system_default_text(struct system_rows *rows, const struct sql_table *table,
+                                const struct sql_table_column *column);
 /* As sql_index_declared, with such an expression. */
 struct sql_index_column system_index_column(struct sql_system *system,
                                             const struct sql_table *table,
@@ -164,6 +167,7 @@ struct sql_index_column system_index_column(struct sql_system *system,
 
 /* ---- making rows ----------------------------------------------------------------------------- */
 
+void system_list_domains(struct system_rows *rows);
 void system_list_schemas(struct system_rows *rows);
 void system_list_nothing(struct system_rows *rows); /* for a table that only plug-ins fill */
 /* The table's rows, made when it is read for the first time. May suspend. */

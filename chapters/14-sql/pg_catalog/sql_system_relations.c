@@ -4,6 +4,7 @@
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
 #include "sql_datetime.h"
+#include "sql_domain.h"
 #include "sql_index_method.h"
 #include "sql_planner.h"
 #include "sql_system_globals.h"
@@ -141,19 +142,20 @@ static void list_classes(struct system_rows *rows) {
 
 /* column: of the table; NULL: an expression of an index. */
 static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t place,
-                          const char *name, struct sql_typed type, enum sql_collation collation,
-                          const struct sql_table_column *column) {
+                          const char *name, struct sql_typed type, uint32_t domain,
+                          enum sql_collation collation, const struct sql_table_column *column) {
     const struct sql_type_info *info = sql_type_info(type.type);
     enum ast_generation generation = column != NULL ? column->generation : AST_DEFAULTED;
     bool is_identity = generation == AST_IDENTITY || generation == AST_IDENTITY_ALWAYS;
     bool has_default = column != NULL && column->default_text != NULL && !is_identity;
     struct sql_column_options options = column ? column->options : (struct sql_column_options){0};
-    ROW(rows, number(relation), text(name), number(sql_type_oid(type.type)),
+    ROW(rows, number(relation), text(name),
+        number(sql_declared_oid(sql_type_oid(type.type), domain)),
         number(options.has_statistics_target ? (int64_t)options.statistics_target : -1),
-        number(info->length_bytes), number(place), number(sql_type_is_array(type.type)),
-        number(type.typmod), truth(system_type_by_value(info)), text(system_type_alignment(info)),
-        text(system_type_storage(info)), truth(column != NULL && column->not_null),
-        truth(has_default),
+        number(info->length_bytes), number(place), number(!domain && sql_type_is_array(type.type)),
+        number(domain ? -1 : type.typmod), truth(system_type_by_value(info)),
+        text(system_type_alignment(info)), text(system_type_storage(info)),
+        truth(column != NULL && column->not_null), truth(has_default),
         text(!is_identity                        ? ""
              : generation == AST_IDENTITY_ALWAYS ? "a"
                                                  : "d"),
@@ -195,12 +197,14 @@ static void list_index_attributes(struct system_rows *rows,
     for (uint32_t i = 0; i < index->column_count; i++) {
         struct sql_index_column column = sql_index_declared(&index->columns[i]);
         add_attribute(rows, relation->oid, ++place, index_column_name(table, &column), column.type,
+                      column.expression ? column.bound->domain
+                                        : table->columns[column.column].domain,
                       index_collation(table, &column), NULL);
     }
     for (uint32_t i = 0; i < index->included_count; i++) {
         const struct sql_table_column *column = &table->columns[index->included[i]];
-        add_attribute(rows, relation->oid, ++place, column->name, column->type, column->collation,
-                      NULL);
+        add_attribute(rows, relation->oid, ++place, column->name, column->type, column->domain,
+                      column->collation, NULL);
     }
 }
 
@@ -213,7 +217,7 @@ static void list_attributes(struct system_rows *rows) {
             const struct sql_table_column *column = &table->columns[i];
             while (place < column->id)
                 add_dropped_attribute(rows, relation->oid, place++);
-            add_attribute(rows, relation->oid, place++, column->name, column->type,
+            add_attribute(rows, relation->oid, place++, column->name, column->type, column->domain,
                           column->collation, column);
         }
     }
@@ -238,7 +242,7 @@ static bool name_object(void *arg, struct sql_expr *expr) {
 }
 
 /* As written if it means something to a statement only. */
-static const char *default_text(struct system_rows *rows, const struct sql_table *table,
+const char *system_default_text(struct system_rows *rows, const struct sql_table *table,
                                 const struct sql_table_column *column) {
     struct sql_expr *value =
         system_definition(rows->system, table, column->default_text, column->type);
@@ -253,7 +257,7 @@ static void list_defaults(struct system_rows *rows) {
             const struct sql_table_column *column = &relation->table->columns[i];
             if (column->default_text == NULL || column->generation >= AST_IDENTITY) continue;
             ROW(rows, number(system_default_oid(relation->oid, column->id)), number(relation->oid),
-                number(column->id), text(default_text(rows, relation->table, column)));
+                number(column->id), text(system_default_text(rows, relation->table, column)));
         }
     }
 }
@@ -380,7 +384,7 @@ static void add_foreign_key(struct system_rows *rows, const struct system_constr
     const struct system_relation *parent = system_find_relation(rows->system, parent_oid);
     ROW(rows, number(constraint->oid), text(constraint->name),
         number(system_schema_oid(rows->system, table->schema)), text("f"), truth(key->deferrable),
-        truth(key->deferred), truth(!key->not_valid), number(sql_table_oid(table->id)),
+        truth(key->deferred), truth(!key->not_valid), number(sql_table_oid(table->id)), number(0),
         number(parent == NULL ? 0 : referenced_index(parent->table, key)), number(parent_oid),
         text(actions[key->on_update]), text(actions[key->on_delete]), text("s"), truth(true),
         text(join_ids(arena, key->column_ids, key->column_count)),
@@ -398,14 +402,17 @@ static void list_constraints(struct system_rows *rows) {
             add_foreign_key(rows, constraint);
             continue;
         }
+        bool of_domain = table->kind == AST_DOMAIN;
         const char *columns = index != NULL ? key_columns(arena, table, index)
                                             : checked_columns(arena, table, constraint->check);
         ROW(rows, number(constraint->oid), text(constraint->name),
             number(system_schema_oid(rows->system, table->schema)), text(constraint->type),
             truth(false), truth(false), truth(index != NULL || !constraint->check->not_valid),
-            number(sql_table_oid(table->id)), number(index == NULL ? 0 : constraint->oid),
-            number(0), text(" "), text(" "), text(" "), truth(index != NULL),
-            text(arena_printf(arena, "{%s}", columns)), text(NULL),
+            number(of_domain ? 0 : sql_table_oid(table->id)),
+            number(of_domain ? sql_table_oid(table->id) : 0),
+            number(index == NULL ? 0 : constraint->oid), number(0), text(" "), text(" "), text(" "),
+            truth(index != NULL), text(of_domain ? NULL : arena_printf(arena, "{%s}", columns)),
+            text(NULL),
             text(index != NULL ? NULL
                                : sql_expr_text(arena, system_condition(rows->system, table,
                                                                        constraint->check->text,
@@ -444,7 +451,7 @@ static const struct system_table tables[] = {
      list_indexes},
     {2606, "pg_constraint",
      "oid oid, conname name, connamespace oid, contype char, condeferrable bool, condeferred, "
-     "convalidated, conrelid oid, contypid=0, conindid, conparentid=0, confrelid, "
+     "convalidated, conrelid oid, contypid, conindid, conparentid=0, confrelid, "
      "confupdtype char, confdeltype, confmatchtype, conislocal bool=t, coninhcount int4=0, "
      "connoinherit bool, conkey _int2, confkey, conpfeqop _oid=NULL, conppeqop=NULL, "
      "conffeqop=NULL, confdelsetcols _int2=NULL, conexclop _oid=NULL, conbin pg_node_tree",

@@ -119,9 +119,10 @@ static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
         } else if (table->kind == AST_FUNCTION) {
             ARENA_GROW(&system->arena, system->functions, system->function_count);
             system->functions[system->function_count++] = table;
-        } else if (table->kind == AST_TYPE) {
+        } else if (sql_kind_is(table->kind, AST_TYPE)) {
             ARENA_GROW(&system->arena, system->types, system->type_count);
             system->types[system->type_count++] = table;
+            add_constraints(system, &constraints, table);
         } else if (sql_is_relation(table)) {
             add_relations(system, &relations, table);
             add_constraints(system, &constraints, table);

@@ -28,7 +28,7 @@ static const char *const names[] = {
     MODIFIERS("numeric"), MODIFIERS("varchar"), MODIFIERS("bpchar"), MODIFIERS("bit"),
     MODIFIERS("varbit"), MODIFIERS("time"), MODIFIERS("timestamp"), MODIFIERS("timestamptz"),
     MODIFIERS("interval"), "array_typanalyze", "ts_typanalyze", "array_subscript_handler",
-    "raw_array_subscript_handler", "jsonb_subscript_handler",
+    "raw_array_subscript_handler", "jsonb_subscript_handler", "domain_in", "domain_recv",
     /* clang-format on */
 };
 

@@ -43,9 +43,10 @@ const char *system_type_storage(const struct sql_type_info *type) {
 struct type_row {
     uint32_t oid, namespace, owner, relation, element, array, collation;
     const char *name;
-    const char *kind;   /* typtype */
-    const char *format; /* for system_support_function */
-    bool of_relation;   /* a row type, or an array of one */
+    const char *kind;               /* typtype */
+    const char *format;             /* for system_support_function */
+    bool of_relation;               /* a row type, or an array of one */
+    const struct sql_table *domain; /* or NULL */
 };
 
 static uint32_t modifier_function(struct arena *arena, const struct sql_type_info *info,
@@ -67,19 +68,26 @@ static void add_type_row(struct system_rows *rows, const struct sql_type_info *i
     const char *analyze = array                                 ? "array_typanalyze"
                           : info == sql_type_info(SQL_TSVECTOR) ? "ts_typanalyze"
                                                                 : NULL;
+    const struct sql_table_column *base = row.domain ? row.domain->columns : NULL;
+    struct sql_datum initial = text(base ? system_default_text(rows, row.domain, base) : NULL);
     ROW(rows, number(row.oid), text(row.name), number(row.namespace), number(row.owner),
         number(is_any_array(info) ? -1 : info->length_bytes), truth(system_type_by_value(info)),
-        text(row.kind), text(category), truth(info->preferred), number(row.relation),
-        number(subscript ? system_support_oid(subscript) : 0), number(row.element),
-        number(row.array), number(system_support_function(row.format, SYSTEM_INPUT)),
+        text(row.kind), text(category), truth(!base && info->preferred), number(row.relation),
+        number(subscript && !base ? system_support_oid(subscript) : 0), number(row.element),
+        number(row.array),
+        number(base ? system_support_oid("domain_in")
+                    : system_support_function(row.format, SYSTEM_INPUT)),
         number(system_support_function(row.format, SYSTEM_OUTPUT)),
-        number(system_support_function(row.format, SYSTEM_RECEIVE)),
+        number(base ? system_support_oid("domain_recv")
+                    : system_support_function(row.format, SYSTEM_RECEIVE)),
         number(system_support_function(row.format, SYSTEM_SEND)),
-        number(modifier_function(arena, info, "typmodin")),
-        number(modifier_function(arena, info, "typmodout")),
+        number(base ? 0 : modifier_function(arena, info, "typmodin")),
+        number(base ? 0 : modifier_function(arena, info, "typmodout")),
         number(analyze ? system_support_oid(analyze) : 0),
         text(row.of_relation ? "d" : system_type_alignment(info)), text(system_type_storage(info)),
-        number(row.collation));
+        truth(base && base->not_null), number(base ? sql_type_oid(base->type.type) : 0),
+        number(base ? base->type.typmod : -1), number(base && array), number(row.collation),
+        initial, initial);
 }
 
 static void add_built_in_type(struct system_rows *rows, enum sql_type type) {
@@ -141,22 +149,40 @@ static const char *name_array(struct arena *arena, struct taken_names *taken,
     return name;
 }
 
-/* An enum type or the row type of a relation, and its array type. */
+/* A domain is stored and printed like its base type. */
+static void add_domain(struct system_rows *rows, const struct sql_table *domain,
+                       struct type_row row) {
+    enum sql_type base = domain->columns->type.type;
+    row.domain = domain;
+    row.kind = "d";
+    row.format = sql_type_is_array(base)  ? "array"
+                 : sql_type_is_enum(base) ? "enum"
+                                          : sql_type_info(base)->name;
+    add_type_row(rows, sql_type_info(base), row);
+}
+
+/* An enum type, a domain or the row type of a relation, and its array type. */
 static void add_defined_type(struct system_rows *rows, const struct sql_table *descriptor,
                              uint32_t oid, struct taken_names *taken) {
     static const struct sql_type_info record = {.name = "", .length_bytes = -1, .category = 'C'};
     static const struct sql_type_info array = {.name = "", .length_bytes = -1, .category = 'A'};
-    bool is_enum = descriptor->kind == AST_TYPE;
+    bool is_type = !sql_is_relation(descriptor);
     struct type_row row = {.oid = oid,
                            .name = descriptor->name,
                            .namespace = system_schema_oid(rows->system, descriptor->schema),
                            .owner = sql_acl_owner(&descriptor->acl),
-                           .relation = is_enum ? 0 : sql_table_oid(descriptor->id),
+                           .relation = is_type ? 0 : sql_table_oid(descriptor->id),
                            .array = oid + 1,
-                           .kind = is_enum ? "e" : "c",
-                           .format = is_enum ? "enum" : "record",
-                           .of_relation = !is_enum};
-    add_type_row(rows, is_enum ? sql_type_info(descriptor->enums->type) : &record, row);
+                           .kind = is_type ? "e" : "c",
+                           .format = is_type ? "enum" : "record",
+                           .of_relation = !is_type};
+    if (descriptor->kind == AST_DOMAIN) {
+        row.collation =
+            sql_collation_of(descriptor->columns->type.type, descriptor->columns->collation);
+        add_domain(rows, descriptor, row);
+    } else {
+        add_type_row(rows, is_type ? sql_type_info(descriptor->enums->type) : &record, row);
+    }
     row.name = name_array(&rows->system->arena, taken, descriptor);
     row.element = row.oid++;
     row.relation = row.array = 0;
@@ -388,8 +414,8 @@ static const struct system_table tables[] = {
      "typrelid oid, typsubscript regproc, typelem oid, typarray, "
      "typinput regproc, typoutput, typreceive, typsend, typmodin, typmodout, "
      "typanalyze, typalign char, "
-     "typstorage, typnotnull bool=f, typbasetype oid=0, typtypmod int4=-1, typndims=0, "
-     "typcollation oid, typdefaultbin pg_node_tree=NULL, typdefault text=NULL, "
+     "typstorage, typnotnull bool, typbasetype oid, typtypmod int4, typndims, "
+     "typcollation oid, typdefaultbin pg_node_tree, typdefault text, "
      "typacl _aclitem=NULL",
      list_types},
     {1255, "pg_proc",

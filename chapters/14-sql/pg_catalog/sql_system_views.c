@@ -29,6 +29,9 @@
 /* Columns of what Cairn has none of. */
 #define NAMES(a, b, c) "NULL::name AS " a ", NULL::name AS " b ", NULL::name AS " c ", "
 
+/* The modifier of a column or of its domain. At least one of them is -1. */
+#define TYPMOD "greatest(a.atttypmod, dt.typtypmod)"
+
 /* An option of an identity column's sequence. Other columns do not read the sequences. */
 #define IDENTITY(option) \
     "CASE WHEN a.attidentity <> '' THEN (SELECT " option "::varchar FROM pg_sequence " \
@@ -142,38 +145,40 @@ static const struct system_table standard[] = {
      "SELECT " OF_TABLE ", a.attname AS column_name, a.attnum::int4 AS ordinal_position, "
      "CASE a.attgenerated WHEN '' THEN pg_get_expr(d.adbin, d.adrelid) END::varchar"
      " AS column_default, "
-     "CASE WHEN a.attnotnull THEN 'NO' ELSE 'YES' END::varchar(3) AS is_nullable, "
+     "CASE WHEN a.attnotnull OR dt.typnotnull THEN 'NO' ELSE 'YES' END::varchar(3) AS is_nullable, "
      "CASE WHEN t.typelem <> 0 AND t.typlen = -1 THEN 'ARRAY' "
      "WHEN t.typtype = 'e' THEN 'USER-DEFINED' ELSE format_type(t.oid, NULL) "
      "END::varchar AS data_type, "
-     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0 THEN a.atttypmod - 4"
-     " WHEN t.typname IN ('bit', 'varbit') AND a.atttypmod > 0 THEN a.atttypmod END"
+     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND " TYPMOD " > 0 THEN " TYPMOD " - 4"
+     " WHEN t.typname IN ('bit', 'varbit') AND " TYPMOD " > 0 THEN " TYPMOD " END"
      " AS character_maximum_length, "
-     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0"
-     " THEN 4 * (a.atttypmod - 4)"
+     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND " TYPMOD " > 0"
+     " THEN 4 * (" TYPMOD " - 4)"
      " WHEN t.typname IN ('text', 'varchar', 'bpchar') THEN 1073741824 END"
      " AS character_octet_length, "
      "CASE t.typname WHEN 'int2' THEN 16 WHEN 'int4' THEN 32 WHEN 'int8' THEN 64"
      " WHEN 'float4' THEN 24 WHEN 'float8' THEN 53"
-     " WHEN 'numeric' THEN CASE WHEN a.atttypmod > 0 THEN (a.atttypmod - 4) / 65536 END END"
+     " WHEN 'numeric' THEN CASE WHEN " TYPMOD " > 0 THEN (" TYPMOD " - 4) / 65536 END END"
      " AS numeric_precision, "
      "CASE WHEN t.typname = 'numeric' THEN 10"
      " WHEN t.typname IN ('int2', 'int4', 'int8', 'float4', 'float8') THEN 2 END"
      " AS numeric_precision_radix, "
      "CASE WHEN t.typname IN ('int2', 'int4', 'int8') THEN 0"
-     " WHEN t.typname = 'numeric' AND a.atttypmod > 0 THEN (a.atttypmod - 4) % 65536 END"
+     " WHEN t.typname = 'numeric' AND " TYPMOD " > 0 THEN (" TYPMOD " - 4) % 65536 END"
      " AS numeric_scale, "
      "CASE WHEN t.typname = 'date' THEN 0 WHEN t.typcategory IN ('D', 'T')"
-     " THEN CASE WHEN a.atttypmod % 65536 IN (-1, 65535) THEN 6 ELSE a.atttypmod % 65536 END END"
+     " THEN CASE WHEN " TYPMOD " % 65536 IN (-1, 65535) THEN 6 ELSE " TYPMOD " % 65536 END END"
      " AS datetime_precision, "
-     "CASE t.typname WHEN 'interval' THEN upper(substring(format_type(t.oid, a.atttypmod) "
+     "CASE t.typname WHEN 'interval' THEN upper(substring(format_type(t.oid, " TYPMOD ") "
      "FROM 'interval[()0-9]* (.*)')) END::varchar AS interval_type, "
      "NULL::int4 AS interval_precision, "
      NAMES("character_set_catalog", "character_set_schema", "character_set_name")
      "CASE WHEN co.oid IS NOT NULL THEN current_database() END::name AS collation_catalog, "
      "CASE WHEN co.oid IS NOT NULL THEN 'pg_catalog' END::name AS collation_schema, "
      "co.collname AS collation_name, "
-     NAMES("domain_catalog", "domain_schema", "domain_name")
+     "CASE dt.typtype WHEN 'd' THEN current_database() END::name AS domain_catalog, "
+     "CASE dt.typtype WHEN 'd' THEN (SELECT nspname FROM pg_namespace WHERE oid = dt.typnamespace)"
+     " END AS domain_schema, CASE dt.typtype WHEN 'd' THEN dt.typname END AS domain_name, "
      "current_database()::name AS udt_catalog, tn.nspname AS udt_schema, "
      "t.typname AS udt_name, "
      NAMES("scope_catalog", "scope_schema", "scope_name")
@@ -191,7 +196,8 @@ static const struct system_table standard[] = {
      " AS generation_expression, "
      "CASE c.relkind WHEN 'v' THEN 'NO' ELSE 'YES' END::varchar(3) AS is_updatable"
      RELATIONS
-     "JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON t.oid = a.atttypid "
+     "JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type dt ON dt.oid = a.atttypid "
+     "JOIN pg_type t ON t.oid = CASE dt.typtype WHEN 'd' THEN dt.typbasetype ELSE dt.oid END "
      "JOIN pg_namespace tn ON tn.oid = t.typnamespace "
      "LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum "
      "LEFT JOIN pg_collation co ON co.oid = a.attcollation AND co.collname <> 'default' "
@@ -243,7 +249,9 @@ static const struct system_table standard[] = {
      "WHERE k.contype <> 'c' AND " OWNED, NULL},
     {13008, "check_constraints",
      "SELECT " OF_CONSTRAINT ", substr(pg_get_constraintdef(k.oid), 7)::varchar AS check_clause"
-     CONSTRAINTS "WHERE k.contype = 'c' AND " OWNED, NULL},
+     " FROM pg_constraint k LEFT JOIN pg_class c ON c.oid = k.conrelid WHERE k.contype = 'c' AND "
+     "pg_has_role(coalesce(c.relowner, (SELECT typowner FROM pg_type WHERE oid = k.contypid)), "
+     "'USAGE')", NULL},
     {13009, "referential_constraints",
      "SELECT " OF_CONSTRAINT ", current_database()::name AS unique_constraint_catalog, "
      "(SELECT s.nspname FROM pg_namespace s WHERE s.oid = u.relnamespace)"

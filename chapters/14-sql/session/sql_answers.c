@@ -84,8 +84,11 @@ static enum status answer(void *arg, enum sql_question asked, const struct sql_d
 
 static enum status find_enum(void *arg, struct sql_enum_key key, const struct sql_enum **out,
                              struct sql_error *error) {
-    struct sql_session *session = arg;
-    return sql_catalog_find_enum(&session->context.catalog, key, out, error);
+    struct sql_context *context = &((struct sql_session *)arg)->context;
+    TRY(sql_catalog_find_enum(&context->catalog, key, out, error));
+    if (!key.needs_usage || !(*out)->domain) return STATUS_OK;
+    return sql_access_check_schema(context, sql_roles_current(context), (*out)->schema,
+                                   SQL_PRIVILEGE_USAGE, error);
 }
 
 static enum status find_routine(void *arg, const char *schema, const char *key,

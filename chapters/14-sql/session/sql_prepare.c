@@ -16,6 +16,7 @@
 #include "sql_catalog_store.h"
 #include "sql_client_text.h"
 #include "sql_database.h"
+#include "sql_domain.h"
 #include "sql_gather.h"
 #include "sql_history.h"
 #include "sql_parser.h"
@@ -64,7 +65,8 @@ static void take_columns(struct sql_prepared *prepared, const struct bound_state
                                                           .type = columns[i].type,
                                                           .table_id = columns[i].table_id,
                                                           .column_id = columns[i].column_id,
-                                                          .collation = columns[i].collation};
+                                                          .collation = columns[i].collation,
+                                                          .domain = columns[i].domain};
     }
 }
 
@@ -103,7 +105,9 @@ static enum status bind_names(struct sql_session *session, struct sql_prepared *
                                   .find_table = sql_system_find_table};
     session->context.catalog.pins = &prepared->pins;
     prepared->build.for_client = prepared->expansions == NULL;
-    enum status status = sql_bind(&prepared->build, &catalog, statement, &prepared->bound, error);
+    enum status status = sql_bind_param_domains(&prepared->build, error);
+    if (status == STATUS_OK)
+        status = sql_bind(&prepared->build, &catalog, statement, &prepared->bound, error);
     session->context.catalog.pins = NULL;
     TRY(status);
     take_columns(prepared, prepared->bound);

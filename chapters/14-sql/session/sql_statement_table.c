@@ -90,6 +90,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_ALTER_SEQUENCE] = {"ALTER SEQUENCE", SQL_DDL, sql_rule_sequence,
                             .ddl = ddl_alter_sequence},
     [AST_CREATE_TYPE] = {"CREATE TYPE", SQL_DDL, sql_rule_anyone, .ddl = ddl_create_type},
+    [AST_CREATE_DOMAIN] = {"CREATE DOMAIN", SQL_DDL, sql_rule_anyone, .ddl = ddl_create_domain},
     [AST_ALTER_TYPE] = {"ALTER TYPE", SQL_DDL, sql_rule_alter_type, .ddl = ddl_alter_type},
     [AST_EXTENSION] = {NULL, SQL_DDL, sql_rule_anyone, .ddl = ddl_extension,
                        .tag_of = extension_tag},

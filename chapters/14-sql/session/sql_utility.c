@@ -186,6 +186,7 @@ enum status sql_command_show_columns(struct sql_command *command) {
             .arena = command->arena, .enums = table->enums, .enum_count = table->enum_count};
         if (sql_type_enum(column->type.type))
             row[1] = sql_build_type_name(&build, column->type.type);
+        if (column->domain) row[1] = sql_build_type_name(&build, column->domain);
         row[2] = column->not_null ? "not null" : "";
         row[3] = column->default_text;
         row[4] = key_position(table, c, command->arena);

@@ -30,6 +30,7 @@ struct pl_value {
     bool is_record;
     bool is_typed; /* it keeps its type or its shape, and converts what is assigned to it */
     int32_t typmod;
+    uint32_t domain; /* its OID; 0: none */
     struct sql_datum datum;
     struct pl_shape shape;
     struct sql_datum *fields; /* NULL: the record is NULL */
@@ -80,6 +81,9 @@ enum status pl_find_field(struct pl_frame *frame, const struct pl_variable *reco
 /* By an assignment cast, or else through text. The result may borrow from the value. */
 enum status pl_convert(struct pl_frame *frame, struct sql_typed type,
                        struct sql_datum *value) MUST_CHECK;
+/* For a value of the base type: applies the domain's modifier and constraints. `domain` may be 0. */
+enum status pl_check_domain(struct pl_frame *frame, uint32_t domain,
+                            struct sql_datum *value) MUST_CHECK;
 /* Gives the variable its type and its initial value. */
 enum status pl_initialize(struct pl_frame *frame, const struct pl_variable *variable) MUST_CHECK;
 /* These copy what they assign. */

@@ -2,6 +2,7 @@
 #include "codec.h"
 #include "pl_frame.h"
 #include "sql_catalog_store.h"
+#include "sql_domain.h"
 #include "sql_plugin_api.h"
 
 /* ---- shapes ---------------------------------------------------------------------------------- */
@@ -10,7 +11,7 @@ struct pl_shape pl_shape_of(const struct sql_result_column *fields, uint32_t cou
     uint64_t hash = count;
     for (uint32_t i = 0; i < count; i++) {
         uint64_t type = (uint64_t)(uint32_t)fields[i].type.typmod << 32 | fields[i].type.type;
-        hash = checksum64(slice_of_string(fields[i].name), hash + type);
+        hash = checksum64(slice_of_string(fields[i].name), hash + type + fields[i].domain);
     }
     return (struct pl_shape){fields, count, hash | 1};
 }
@@ -22,8 +23,8 @@ struct pl_shape pl_shape_of_table(struct arena *arena, const struct sql_table *t
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_table_column *column = &table->columns[c];
         if (sql_column_is_visible(column))
-            fields[count++] =
-                (struct sql_result_column){.name = column->name, .type = column->type};
+            fields[count++] = (struct sql_result_column){
+                .name = column->name, .type = column->type, .domain = column->domain};
     }
     return pl_shape_of(fields, count);
 }
@@ -34,6 +35,7 @@ static struct pl_shape copy_shape(struct arena *arena, struct pl_shape shape) {
     for (uint32_t i = 0; i < shape.count; i++) {
         fields[i].name = arena_strdup(arena, shape.fields[i].name);
         fields[i].type = shape.fields[i].type;
+        fields[i].domain = shape.fields[i].domain;
     }
     shape.fields = fields;
     return shape;
@@ -93,6 +95,14 @@ enum status pl_convert(struct pl_frame *frame, struct sql_typed type, struct sql
     return sql_cast_datum(&frame->eval, &from, type, SQL_CAST_ASSIGNMENT, value, frame->error);
 }
 
+enum status pl_check_domain(struct pl_frame *frame, uint32_t domain, struct sql_datum *value) {
+    if (domain == 0) return STATUS_OK;
+    struct sql_build build = build_of(frame);
+    struct sql_expr *checked = sql_build_const(&build, *value, 0);
+    TRY(sql_build_domain(&build, domain, &checked, frame->error));
+    return sql_expr_eval_datum(checked, &frame->eval, value, frame->error);
+}
+
 /* ---- assignment ------------------------------------------------------------------------------ */
 
 static enum status refuse_null(struct pl_frame *frame, const struct pl_variable *variable) {
@@ -108,9 +118,10 @@ static struct sql_datum *null_fields(struct arena *arena, struct pl_shape shape)
     return fields;
 }
 
-static enum status store(struct pl_frame *frame, struct sql_typed type, struct sql_datum value,
-                         struct sql_datum *place) {
+static enum status store(struct pl_frame *frame, struct sql_typed type, uint32_t domain,
+                         struct sql_datum value, struct sql_datum *place) {
     TRY(pl_convert(frame, type, &value));
+    TRY(pl_check_domain(frame, domain, &value));
     *place = sql_datum_dup(&frame->values, &value);
     return STATUS_OK;
 }
@@ -121,8 +132,13 @@ static enum status assign_record(struct pl_frame *frame, struct pl_value *record
     if (!record->is_typed && record->shape.hash != shape.hash)
         record->shape = copy_shape(&frame->values, shape);
     struct sql_datum *fields = null_fields(&frame->values, record->shape);
-    for (uint32_t i = 0; row && i < shape.count && i < record->shape.count; i++)
-        TRY(store(frame, record->shape.fields[i].type, row[i], &fields[i]));
+    for (uint32_t i = 0; row && i < shape.count && i < record->shape.count; i++) {
+        const struct sql_result_column *field = &record->shape.fields[i];
+        uint32_t domain = field->domain == shape.fields[i].domain ? 0 : field->domain;
+        TRY(store(frame, field->type, domain, row[i], &fields[i]));
+    }
+    for (uint32_t i = shape.count; row && i < record->shape.count; i++)
+        TRY(pl_check_domain(frame, record->shape.fields[i].domain, &fields[i]));
     record->fields = fields;
     return STATUS_OK;
 }
@@ -134,7 +150,8 @@ enum status pl_assign(struct pl_frame *frame, const struct pl_target *target,
         uint32_t field = 0;
         TRY(pl_find_field(frame, target->variable, target->field, &field));
         if (!slot->fields) slot->fields = null_fields(&frame->values, slot->shape);
-        return store(frame, slot->shape.fields[field].type, value, &slot->fields[field]);
+        return store(frame, slot->shape.fields[field].type, slot->shape.fields[field].domain, value,
+                     &slot->fields[field]);
     }
     if (value.is_null && target->variable->not_null) return refuse_null(frame, target->variable);
     if (slot->is_record && !value.is_null)
@@ -144,7 +161,8 @@ enum status pl_assign(struct pl_frame *frame, const struct pl_target *target,
     slot->fields = NULL;
     if (slot->is_record) return STATUS_OK;
     struct sql_typed type = {slot->datum.type, slot->typmod};
-    return store(frame, slot->is_typed ? type : SQL_TYPED(value.type), value, &slot->datum);
+    return store(frame, slot->is_typed ? type : SQL_TYPED(value.type), slot->domain, value,
+                 &slot->datum);
 }
 
 enum status pl_assign_query(struct pl_frame *frame, const struct pl_target *target,
@@ -214,9 +232,11 @@ static enum status find_row_type(struct pl_frame *frame, const char *schema, con
     return STATUS_OK;
 }
 
-static struct pl_value null_of(struct sql_typed type) {
-    return (struct pl_value){
-        .is_typed = true, .typmod = type.typmod, .datum = sql_datum_null(type.type)};
+static struct pl_value null_of(struct sql_typed type, uint32_t domain) {
+    return (struct pl_value){.is_typed = true,
+                             .typmod = type.typmod,
+                             .domain = domain,
+                             .datum = sql_datum_null(type.type)};
 }
 
 static enum status find_type(struct pl_frame *frame, const struct pl_variable *variable,
@@ -228,8 +248,9 @@ static enum status find_type(struct pl_frame *frame, const struct pl_variable *v
     }
     struct sql_build build = build_of(frame);
     struct sql_typed found;
-    enum status status = sql_bind_type(&build, type, &found, frame->error);
-    if (status == STATUS_OK) *out = null_of(found);
+    uint32_t domain;
+    enum status status = sql_bind_declared_type(&build, type, &found, &domain, frame->error);
+    if (status == STATUS_OK) *out = null_of(found, domain);
     if (status != STATUS_INVALID || type->array) return status;
     enum status row = find_row_type(frame, type->schema, type->name, out);
     if (row == STATUS_OK) sql_error_clear(frame->error);
@@ -256,7 +277,7 @@ static enum status copy_type(struct pl_frame *frame, const struct pl_variable *v
                    : find_row_type(frame, count > 2 ? names[0] : NULL, names[count - 2], &row);
     if (status != STATUS_NOT_FOUND) TRY(status);
     for (uint32_t i = 0; i < row.shape.count; i++) {
-        *out = null_of(row.shape.fields[i].type);
+        *out = null_of(row.shape.fields[i].type, row.shape.fields[i].domain);
         if (strcmp(row.shape.fields[i].name, names[count - 1]) == 0) return STATUS_OK;
     }
     return sql_error_set(frame->error, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%s%%TYPE\"",
@@ -268,6 +289,6 @@ enum status pl_initialize(struct pl_frame *frame, const struct pl_variable *vari
     if (variable->type) TRY(find_type(frame, variable, &value));
     if (variable->like.count > 0) TRY(copy_type(frame, variable, &value));
     frame->slots[variable->slot] = value;
-    if (!variable->initial) return STATUS_OK;
+    if (!variable->initial) return pl_check_domain(frame, value.domain, &value.datum);
     return pl_assign_query(frame, &(struct pl_target){.variable = variable}, variable->initial);
 }

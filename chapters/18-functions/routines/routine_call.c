@@ -292,6 +292,7 @@ static enum status take_result(struct pl_frame *frame, struct arena *arena, stru
                              "return type mismatch in function declared to return %s",
                              sql_type_info(out->type)->format_name);
     TRY(pl_convert(frame, SQL_TYPED(out->type), &value));
+    TRY(pl_check_domain(frame, program->routine->result_domain_oid, &value));
     *out = sql_datum_dup(arena, &value);
     return STATUS_OK;
 }
@@ -301,6 +302,7 @@ static void pass_arguments(struct pl_frame *frame, const struct sql_datum *args)
     const RoutineDescriptor *routine = frame->function->program.routine;
     for (size_t i = 0; i < routine->n_args; i++) {
         frame->slots[i] = pl_typed_value(args ? args[i] : sql_datum_null(SQL_TEXT));
+        frame->slots[i].domain = routine->args[i]->domain_oid;
         enum sql_type type;
         if (sql_type_by_oid(routine->args[i]->type_oid, &type)) frame->slots[i].datum.type = type;
     }

@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_acl.h"
+#include "sql_domain.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
 #include "trigger.h"
@@ -43,7 +44,7 @@ static const char *arguments_of(struct sql_system *system, const RoutineDescript
         if (i > 0) buf_append_string(&out, ", ");
         if (arg->name[0] != '\0')
             buf_printf(&out, "%s ", sql_quote_name(&system->arena, arg->name));
-        buf_append_string(&out, type_name(system, arg->type_oid));
+        buf_append_string(&out, type_name(system, sql_argument_oid(arg)));
         if (with_defaults && arg->default_text[0] != '\0')
             buf_printf(&out, " DEFAULT %s", arg->default_text);
     }
@@ -69,7 +70,7 @@ static const char *definition_of(struct sql_system *system, const RoutineDescrip
                                        routine->security_definer ? " SECURITY DEFINER" : "");
     buf_printf(&out, "CREATE OR REPLACE FUNCTION %s(%s)\n RETURNS %s\n LANGUAGE %s\n%s%s",
                sql_quote_qualified(arena, routine->schema, routine->name),
-               arguments_of(system, routine, true), type_name(system, routine->result_oid),
+               arguments_of(system, routine, true), type_name(system, sql_result_oid(routine)),
                routine->plpgsql ? "plpgsql" : "sql", options, options[0] ? "\n" : "");
     for (size_t i = 0; i < routine->n_settings; i++) {
         const char *setting = routine->settings[i], *value = strchr(setting, '=') + 1;
@@ -150,7 +151,7 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     int64_t defaults = 0;
     bool named = false;
     for (size_t i = 0; i < routine->n_args; i++) {
-        buf_printf(&types, "%s%u", i > 0 ? " " : "", routine->args[i]->type_oid);
+        buf_printf(&types, "%s%u", i > 0 ? " " : "", sql_argument_oid(routine->args[i]));
         put_element(&names, routine->args[i]->name);
         if (routine->args[i]->default_text[0] != '\0')
             buf_printf(&values, "%s%s", defaults++ > 0 ? ", " : "", routine->args[i]->default_text);
@@ -165,7 +166,7 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
         number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100), sql_datum_float(0),
         number(0), text("f"), truth(routine->security_definer), truth(routine->strict),
         truth(false), text(volatilities[routine->volatility]), text(routine->parallel),
-        number((int64_t)routine->n_args), number(defaults), number(routine->result_oid),
+        number((int64_t)routine->n_args), number(defaults), number(sql_result_oid(routine)),
         text(type_list), text(named ? name_list : NULL), text(defaults > 0 ? default_list : NULL),
         text(routine->body), text(routine->bound_body ? return_clause(system, routine) : NULL),
         text(routine->n_settings > 0 ? setting_list : NULL),
@@ -212,7 +213,7 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
-    struct standard_type type = standard_type_of(rows->system, routine->result_oid);
+    struct standard_type type = standard_type_of(rows->system, sql_result_oid(routine));
     ROW(rows, text(database), text(routine->schema), text(specific_name(rows->system, descriptor)),
         text(database), text(routine->schema), text(routine->name), text("FUNCTION"),
         text(type.data_type), text(database), text(type.udt_schema), text(type.udt_name),
@@ -230,7 +231,7 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
     if (!is_shown(rows, descriptor, &owned)) return;
     for (size_t i = 0; i < routine->n_args; i++) {
         const RoutineArgument *arg = routine->args[i];
-        struct standard_type type = standard_type_of(rows->system, arg->type_oid);
+        struct standard_type type = standard_type_of(rows->system, sql_argument_oid(arg));
         ROW(rows, text(database), text(routine->schema),
             text(specific_name(rows->system, descriptor)), number((int64_t)i + 1),
             text(arg->name[0] != '\0' ? arg->name : NULL), text(type.data_type), text(database),
@@ -339,7 +340,7 @@ static const char *about_function(struct sql_system *system, enum sql_question q
     case SQL_ASK_NAME:
         return visible_name(system, routine->schema, routine->name);
     case SQL_ASK_RESULT:
-        return type_name(system, routine->result_oid);
+        return type_name(system, sql_result_oid(routine));
     case SQL_ASK_FUNCTION:
         return definition_of(system, routine);
     case SQL_ASK_BODY:

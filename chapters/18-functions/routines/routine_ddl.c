@@ -5,6 +5,7 @@
 #include "routine_call.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
+#include "sql_domain.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
 
@@ -29,8 +30,8 @@ enum status routine_require_owner(struct ddl *ddl, const struct sql_table *objec
 
 /* ---- signatures ------------------------------------------------------------------------------ */
 
-static enum status column_type(struct ddl *ddl, const struct ast_type *type,
-                               struct sql_typed *out) {
+static enum status column_type(struct ddl *ddl, const struct ast_type *type, struct sql_typed *out,
+                               uint32_t *domain) {
     const struct sql_table *table;
     if (!type->schema)
         return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR,
@@ -39,11 +40,12 @@ static enum status column_type(struct ddl *ddl, const struct ast_type *type,
     const struct sql_table_column *column;
     TRY(ddl_find_column(ddl, table, type->name, &column));
     *out = column->type;
+    *domain = column->domain;
     return STATUS_OK;
 }
 
-static enum status type_of(struct ddl *ddl, const struct ast_argument *argument,
-                           enum sql_type *out) {
+static enum status type_of(struct ddl *ddl, const struct ast_argument *argument, enum sql_type *out,
+                           uint32_t *domain) {
     const struct ast_type *type = argument->type;
     const struct sql_table *table;
     struct sql_typed found = {0};
@@ -53,9 +55,9 @@ static enum status type_of(struct ddl *ddl, const struct ast_argument *argument,
                      "anycompatiblemultirange cstring internal refcursor event_trigger trigger "
                      "unknown "))
         return REFUSE(ddl, "type %s is not supported in a function's signature", type->name);
-    enum status status = argument->of_column
-                             ? column_type(ddl, type, &found)
-                             : sql_bind_type(ddl_build(ddl), type, &found, ddl->error);
+    enum status status = argument->of_column ? column_type(ddl, type, &found, domain)
+                                             : sql_bind_declared_type(ddl_build(ddl), type, &found,
+                                                                      domain, ddl->error);
     *out = found.type;
     if (status != STATUS_INVALID || strcmp(ddl->error->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
         return status;
@@ -75,8 +77,8 @@ static enum status bind_arguments(struct ddl *ddl, const struct ast_signature *s
     for (size_t i = 0; i < routine->n_args; i++) {
         RoutineArgument *arg = routine->args[i] = ARENA_NEW(ddl->arena, RoutineArgument);
         enum sql_type type = SQL_UNKNOWN;
-        TRY(type_of(ddl, &signature->args[i], &type));
         routine_argument__init(arg);
+        TRY(type_of(ddl, &signature->args[i], &type, &arg->domain_oid));
         arg->name = routine_text(ddl, signature->args[i].name);
         arg->default_text = routine_text(ddl, signature->args[i].default_text);
         arg->type_oid = sql_type_oid(type);
@@ -91,7 +93,7 @@ static enum sql_type argument_type(const RoutineDescriptor *routine, size_t i) {
 
 static bool same_arguments(const RoutineDescriptor *a, const RoutineDescriptor *b) {
     for (size_t i = 0; i < a->n_args && i < b->n_args; i++)
-        if (a->args[i]->type_oid != b->args[i]->type_oid) return false;
+        if (sql_argument_oid(a->args[i]) != sql_argument_oid(b->args[i])) return false;
     return a->n_args == b->n_args;
 }
 
@@ -100,8 +102,10 @@ static const char *title_of(struct ddl *ddl, const struct ast_relation *name,
                             const RoutineDescriptor *routine) {
     const char *args = "";
     for (size_t i = 0; i < routine->n_args; i++)
-        args = arena_printf(ddl->arena, "%s%s%s", args, i > 0 ? ", " : "",
-                            sql_build_type_name(ddl_build(ddl), argument_type(routine, i)));
+        args =
+            arena_printf(ddl->arena, "%s%s%s", args, i > 0 ? ", " : "",
+                         sql_build_type_name(ddl_build(ddl),
+                                             sql_routine_type(sql_argument_oid(routine->args[i]))));
     return arena_printf(ddl->arena, "%s%s%s(%s)", name->schema ? name->schema : "",
                         name->schema ? "." : "", name->name, args);
 }
@@ -160,7 +164,7 @@ static enum status bind_result(struct ddl *ddl, RoutineDescriptor *routine) {
                              routine->plpgsql ? "trigger functions cannot have declared arguments"
                                               : "SQL functions cannot return type trigger");
     if (routine->result_oid != 0) return STATUS_OK;
-    TRY(type_of(ddl, result, &type));
+    TRY(type_of(ddl, result, &type, &routine->result_domain_oid));
     routine->result_oid = sql_type_oid(type);
     return STATUS_OK;
 }
@@ -205,8 +209,11 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     if (!routine->plpgsql && program.result == PL_VALUE && program.query_count == 0)
         return sql_error_set(ddl->error, INVALID_DEFINITION,
                              "return type mismatch in function: it has no statement");
-    routine->self_contained =
-        program.self_contained && routine->result_oid < SQL_USER_TYPES && routine->n_settings == 0;
+    routine->self_contained = program.self_contained && sql_result_oid(routine) < SQL_USER_TYPES &&
+                              routine->n_settings == 0;
+    for (size_t i = 0; routine->plpgsql && i < routine->n_args;
+         i++) /* an assignment looks up the domain */
+        routine->self_contained &= routine->args[i]->domain_oid == 0;
     return STATUS_OK;
 }
 
@@ -301,7 +308,7 @@ static enum status replace(struct ddl *ddl, const struct sql_table *descriptor,
     const RoutineDescriptor *old = descriptor->routines[0];
     if (!tree_of(ddl)->replace) return refuse_duplicate(ddl, routine);
     TRY(routine_require_owner(ddl, descriptor));
-    if (old->result_oid != routine->result_oid)
+    if (sql_result_oid(old) != sql_result_oid(routine))
         return sql_error_set(ddl->error, INVALID_DEFINITION,
                              "cannot change return type of existing function");
     for (size_t i = 0; i < old->n_args; i++) {

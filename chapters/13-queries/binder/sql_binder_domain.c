@@ -1,0 +1,125 @@
+/* sql_binder_domain.c - the definition of a domain, and columns and parameters that have one. */
+#include "sql_binder_internal.h"
+
+#define REFUSE(binder, what)                                                                       \
+    sql_error_set((binder)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, what " are not supported")
+
+enum status bind_domain_value(struct binder *binder, uint32_t domain,
+                              const struct sql_table_column **out) {
+    const struct sql_enum *type;
+    TRY(sql_build_find_enum(binder->build, (struct sql_enum_key){.type = domain}, &type,
+                            binder->error));
+    *out = type->domain->columns;
+    return STATUS_OK;
+}
+
+enum status bind_column_type(struct binder *binder, const struct ast_column_def *def,
+                             struct sql_table_column *column) {
+    const struct sql_table_column *value;
+    TRY(bind_declared_type(binder, def->type, &column->type, &column->domain));
+    if (column->domain == 0 || def->collate.collation != SQL_COLLATION_NONE)
+        return bind_collation(binder, def->collate, column->type.type, SQL_COLLATION_NONE,
+                              &column->collation);
+    TRY(bind_domain_value(binder, column->domain, &value));
+    column->collation = value->collation;
+    return STATUS_OK;
+}
+
+enum status bind_domain(struct binder *binder, uint32_t domain, struct sql_expr **value) {
+    const struct sql_expr *unchecked = *value;
+    TRY(sql_build_domain(binder->build, domain, value, binder->error));
+    if (*value == unchecked) return STATUS_OK;
+    const struct sql_enum *type = (*value)->call.domain;
+    if (!sql_enum_search(binder->enums, binder->enum_count, (struct sql_enum_key){.type = domain}))
+        BIND_APPEND(binder, binder->enums, binder->enum_count, *type);
+    bind_effects_of_call(binder, *value);
+    return STATUS_OK;
+}
+
+enum status bind_column_value(struct binder *binder, const struct sql_table_column *column,
+                              struct sql_expr *value, struct sql_expr **out) {
+    TRY(sql_build_assignment(binder->build, value, column->type, column->name, out, binder->error));
+    return bind_domain(binder, column->domain, out);
+}
+
+enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,
+                                   struct sql_typed *out, uint32_t *domain,
+                                   struct sql_error *error) {
+    struct binder binder = {.build = build, .arena = build->arena, .error = error};
+    return bind_declared_type(&binder, type, out, domain);
+}
+
+/* ---- parameters ------------------------------------------------------------------------------ */
+
+enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *error) {
+    for (uint32_t i = 0; i < build->param_count; i++) {
+        struct sql_enum_key key = {.type = sql_type_enum(build->param_types[i])};
+        const struct sql_enum *type;
+        if (!key.type) continue;
+        TRY(sql_build_find_enum(build, key, &type, error));
+        if (!type->domain) continue;
+        if (key.type != build->param_types[i])
+            return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "arrays of domains are not supported");
+        if (!build->param_domains)
+            build->param_domains = ARENA_ARRAY(build->arena, uint32_t, build->param_count);
+        build->param_domains[i] = type->type;
+        build->param_types[i] = type->domain->columns->type.type;
+        build->params_fixed = true; /* param_domains does not grow */
+    }
+    return STATUS_OK;
+}
+
+enum status bind_param(struct binder *binder, const struct ast_expr *param, struct sql_expr **out) {
+    const uint32_t *domains = binder->build->param_domains;
+    TRY(sql_build_param(binder->build, param->param_number, param->position, out, binder->error));
+    return domains ? bind_domain(binder, domains[param->param_number - 1], out) : STATUS_OK;
+}
+
+/* ---- CREATE DOMAIN --------------------------------------------------------------------------- */
+
+static enum status bind_domain_checks(struct binder *binder, const struct ast_create_table *create,
+                                      struct sql_table *domain) {
+    static const char *const names[] = {[AST_PRIMARY_KEY] = "primary key",
+                                        [AST_UNIQUE] = "unique",
+                                        [AST_FOREIGN_KEY] = "foreign key"};
+    if (create->constraint_count > SQL_DOMAIN_CHECKS_MAX)
+        return sql_error_set(binder->error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                             "a domain can have at most %d constraints", SQL_DOMAIN_CHECKS_MAX);
+    for (size_t i = 0; i < create->constraint_count; i++) {
+        if (create->constraints[i].kind != AST_CHECK)
+            return sql_error_set(binder->error, SQLSTATE_SYNTAX_ERROR,
+                                 "%s constraints not possible for domains",
+                                 names[create->constraints[i].kind]);
+    }
+    TRY(bind_constraints(binder, create, domain));
+    return binder->routine_count > 0 ? REFUSE(binder, "domain checks that call stored functions")
+                                     : STATUS_OK;
+}
+
+enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
+                            struct sql_table *domain, struct sql_error *error) {
+    static const uint32_t key = 1;
+    struct binder binder = {
+        .build = build, .arena = build->arena, .error = error, .nodes_left = BIND_NODES_MAX};
+    const struct ast_column_def *def = create->columns;
+    struct sql_table_column *columns = ARENA_ARRAY(build->arena, struct sql_table_column, 2);
+    columns[0] = (struct sql_table_column){.id = 2, .name = def->name, .not_null = def->not_null};
+    columns[key] = domain->columns[0];
+    domain->columns = columns;
+    domain->column_count = 2;
+    domain->key = &key;
+    TRY(bind_column_type(&binder, def, columns));
+    if (columns->type.type == SQL_UNKNOWN || sql_type_is_pseudo(columns->type.type))
+        return sql_error_set(error, SQLSTATE_DATATYPE_MISMATCH,
+                             "\"%s\" is not a valid base type for a domain", def->type->name);
+    TRY(bind_domain_checks(&binder, create, domain));
+    if (def->default_value) TRY(check_default(&binder, def, columns));
+    for (uint32_t i = 0; i < binder.enum_count; i++)
+        if (binder.enums[i].domain) return REFUSE(&binder, "domains that use other domains");
+    uint64_t *functions = ARENA_ARRAY(build->arena, uint64_t, binder.routine_count);
+    for (uint32_t i = 0; i < binder.routine_count; i++)
+        functions[domain->use_count++] = binder.routines[i]->id;
+    domain->uses = functions;
+    return STATUS_OK;
+}

@@ -1,0 +1,50 @@
+/* sql_domain.h - domains: a base type with a default, NOT NULL and CHECK constraints.
+ *
+ *  1. A domain is a descriptor of kind AST_DOMAIN, without rows. Its first column, "value", has the
+ *     base type, the default and NOT NULL, and its checks are over that column. So they are stored,
+ *     printed and renamed like those of a table.
+ *  2. A descriptor that uses a domain holds a copy of it among its enum types (sql_catalog_enum.h).
+ *  3. Every value has the base type. Columns, variables and bound expressions name their domain
+ *     beside it, by OID. The planner, the ranges and clients know nothing of domains.
+ *  4. As in PostgreSQL, a value is checked when it enters a domain, and not again. So an outer join
+ *     can yield NULL in a domain that is NOT NULL.
+ *
+ * Functions that take a `build` may suspend, and their results live in its arena. */
+#ifndef CAIRN_SQL_DOMAIN_H
+#define CAIRN_SQL_DOMAIN_H
+
+#include "sql_binder.h"
+
+enum { SQL_DOMAIN_CHECKS_MAX = 100 };
+
+/* The OID that the catalogs show for something of this type and domain, which may be 0. */
+static inline uint32_t sql_declared_oid(uint32_t type_oid, uint32_t domain) {
+    return domain != 0 ? domain : type_oid;
+}
+
+static inline uint32_t sql_argument_oid(const RoutineArgument *arg) {
+    return sql_declared_oid(arg->type_oid, arg->domain_oid);
+}
+
+static inline uint32_t sql_result_oid(const RoutineDescriptor *routine) {
+    return sql_declared_oid(routine->result_oid, routine->result_domain_oid);
+}
+
+/* As sql_bind_type. For a domain, *out is the base type and *domain its OID; otherwise that is 0. */
+enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,
+                                   struct sql_typed *out, uint32_t *domain,
+                                   struct sql_error *error) MUST_CHECK;
+/* Gives the descriptor of a new domain, which has its name and hidden key, the rest. */
+enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
+                            struct sql_table *domain, struct sql_error *error) MUST_CHECK;
+/* A parameter that was declared with a domain gets the base type, and is checked where it is used. */
+enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *error) MUST_CHECK;
+
+/* Makes *value, which has the base type, a value of the domain: evaluating it applies the modifier,
+ * and fails with 23502 or 23514 if it violates a constraint. Does nothing if `domain` is 0. */
+enum status sql_build_domain(struct sql_build *build, uint32_t domain, struct sql_expr **value,
+                             struct sql_error *error) MUST_CHECK;
+/* The same value outside its domain, if it has one. */
+struct sql_expr *sql_build_base_value(struct sql_build *build, struct sql_expr *value);
+
+#endif
