@@ -45,8 +45,9 @@ def a_restore_omits_defaults_that_use_temporary_sequences():
 
 SCHEMA = """
 CREATE TYPE mood AS ENUM ('sad', 'ok');
+CREATE DOMAIN word text NOT NULL CHECK (VALUE <> '');
 CREATE SCHEMA app;
-CREATE TABLE app.users (id serial PRIMARY KEY, name text UNIQUE, m mood) WITH (hash_shards = 3, replicas = 5);
+CREATE TABLE app.users (id serial PRIMARY KEY, name word UNIQUE, m mood) WITH (hash_shards = 3, replicas = 5);
 CREATE TABLE log (who int REFERENCES app.users, what text CHECK (what <> ''));
 CREATE INDEX ON log (lower(what));
 CREATE VIEW happy AS SELECT name FROM app.users WHERE m = 'ok';

@@ -75,3 +75,6 @@ SET statement_timeout = '5min';
 PREPARE find(int) AS SELECT code FROM maker WHERE id = $1;
 BEGIN;
 DECLARE reader SCROLL CURSOR FOR SELECT 1;
+CREATE DOMAIN depot.code varchar(8) NOT NULL DEFAULT 'none' CHECK (VALUE <> '');
+CREATE DOMAIN top_grade grade CHECK (VALUE > 'low');
+CREATE TABLE graded (code depot.code PRIMARY KEY, grade top_grade);

@@ -58,6 +58,7 @@ def trigger(when, body):
 INSERT = "INSERT INTO t (id, v) VALUES (5, 50), (6, 60), (7, 70)"
 UPDATE = "UPDATE t SET v = v + 1"
 CHECK = "ALTER TABLE t ADD CHECK (@f(id) >= 0) NOT VALID"
+DOMAIN = "CREATE DOMAIN small int CHECK (VALUE >= 0 AND VALUE < 1000)"
 GENERATED = "TRUNCATE t; ALTER TABLE t ADD g int GENERATED ALWAYS AS (@f(id) + 0 * v) STORED"
 # Definitions, then statements, around @f. In these places the number of calls does not depend on the volatility.
 ROW_PLACES = [
@@ -83,6 +84,8 @@ ROW_PLACES = [
     ("", "INSERT INTO t VALUES (1, 0), (3, 0) ON CONFLICT (id) DO UPDATE SET v = t.v + 1 WHERE @f(t.id) > 0"),
     ("", "WITH u AS (UPDATE t SET v = @f(id) RETURNING v) SELECT * FROM u"),
     ("", "CREATE TABLE made AS SELECT id, @f(id) y FROM t; SELECT * FROM made"),
+    (DOMAIN, "SELECT @f(id)::small FROM t"),
+    (f"{DOMAIN}; ALTER TABLE t ADD d small", "UPDATE t SET d = @f(id)"),
     (CHECK, INSERT),
     (CHECK, UPDATE),
     (CHECK, "INSERT INTO t VALUES (1, 0), (3, 0) ON CONFLICT (id) DO UPDATE SET v = t.v + 1"),
@@ -94,6 +97,7 @@ ROW_PLACES = [
 ]
 VOLATILE_PLACES = [
     ("", "SELECT @f(1), @f(1)"),
+    ("CREATE DOMAIN filled int DEFAULT @f(1) CHECK (VALUE >= 0); ALTER TABLE t ALTER w TYPE filled", INSERT),
     ("", "SELECT id FROM t ORDER BY id LIMIT @f(2)"),
     ("", "SELECT id FROM t ORDER BY -id LIMIT 2 OFFSET @f(2)"),
     ("", "SELECT id FROM t ORDER BY id LIMIT @f(2) FOR UPDATE"),

@@ -35,7 +35,7 @@ class Player:
         objects = self.objects()
         calls = [f"SELECT {name}()" for name in named(objects, "fh")]
         for name in named(objects, "tvm"):
-            columns = ", ".join(["0", *parts(objects, name, "cke")])
+            columns = ", ".join(["0", *parts(objects, name, "ckeu")])
             calls += [f"REFRESH MATERIALIZED VIEW {name}"] * (".m" in name)
             calls += [f"INSERT INTO {name} DEFAULT VALUES RETURNING {columns}"] * (".t" in name)
             calls += [f"SELECT {columns} FROM {name}"]

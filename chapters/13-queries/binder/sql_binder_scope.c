@@ -337,8 +337,12 @@ struct sql_expr *scope_named_expr(struct binder *binder, const struct scope_colu
     if (expansions != NULL && column->merged == NULL) {
         const struct bound_column *bound =
             &relation_at(binder, column->relation)->columns[column->index];
-        uint64_t what[] = {column->relation, bound->table_id, bound->column_id, bound->type.type,
-                           (uint64_t)bound->type.typmod};
+        uint64_t what[] = {column->relation,
+                           bound->table_id,
+                           bound->column_id,
+                           bound->type.type,
+                           (uint64_t)bound->type.typmod,
+                           bound->domain};
         expansions->meaning = checksum64(slice_of(what, sizeof(what)), expansions->meaning);
     }
     return scope_column_expr(binder, column, position);

@@ -167,6 +167,11 @@ static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
                 "cannot change collation of view column \"%s\" from \"%s\" to \"%s\"", was->name,
                 sql_collation_name(had), sql_collation_name(has));
         }
+        /* Losing a domain is allowed: in a dump, PostgreSQL declares one for COALESCE and CASE. */
+        if (is->domain != 0 && is->domain != was->domain)
+            return sql_error_set(ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
+                                 "cannot change data type of view column \"%s\" to %s", was->name,
+                                 sql_build_type_name(ddl_build(ddl), is->domain));
         /* Release 0.3 stored the modifier of a column that the query casts to a type without. */
         bool same_typmod =
             was->type.typmod == is->type.typmod || (same_query && is->type.typmod < 0);

@@ -33,7 +33,8 @@ struct pl_plan {
 /* ---- binding variables ----------------------------------------------------------------------- */
 
 static uint64_t type_of(const struct pl_value *value) {
-    return value->is_record ? value->shape.hash : (uint64_t)value->datum.type << 1;
+    return value->is_record ? value->shape.hash
+                            : (uint64_t)(value->domain ? value->domain : value->datum.type) << 1;
 }
 
 static struct sql_datum value_of(const struct pl_frame *frame, struct pl_reference reference) {
@@ -90,7 +91,10 @@ static enum status bind_variable(struct sql_variables *variables, struct sql_bui
         TRY(pl_find_field(plan->frame, variable, field, &place));
         reference.field = place;
     }
-    return add_parameter(plan, build, reference, out);
+    TRY(add_parameter(plan, build, reference, out));
+    (*out)->domain =
+        reference.field >= 0 ? value->shape.fields[reference.field].domain : value->domain;
+    return STATUS_OK;
 }
 
 static bool list_fields(struct sql_variables *variables, const char *name, struct ast_names *out) {

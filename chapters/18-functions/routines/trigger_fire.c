@@ -118,15 +118,18 @@ static enum status is_due(struct firing *firing, const struct row_event *event, 
                          "writes in a trigger's WHEN condition are not supported");
 }
 
-static enum status take_row(const struct pl_frame *frame, struct pl_shape shape,
-                            struct arena *arena, struct sql_datum *row) {
+static enum status take_row(struct pl_frame *frame, struct pl_shape shape, struct arena *arena,
+                            struct sql_datum *row) {
     const struct pl_value *result = &frame->result;
     bool matches = result->shape.count == shape.count;
     for (uint32_t i = 0; matches && i < shape.count; i++) {
         matches = result->shape.fields[i].type.type == shape.fields[i].type.type &&
                   (shape.fields[i].type.typmod == -1 ||
                    result->shape.fields[i].type.typmod == shape.fields[i].type.typmod);
-        row[i] = sql_datum_dup(arena, &result->fields[i]);
+        struct sql_datum value = result->fields[i];
+        if (matches && result->shape.fields[i].domain != shape.fields[i].domain)
+            TRY(pl_check_domain(frame, shape.fields[i].domain, &value));
+        row[i] = sql_datum_dup(arena, &value);
     }
     if (matches) return STATUS_OK;
     return sql_error_set(

@@ -298,7 +298,7 @@ TEST("2", 2, what_postgresql_has_and_cairn_has_not_is_refused_by_name) {
          "0A000@24 EXCLUDE constraints are not supported"},
         {"explain select 1 into t",
          "0A000@18 SELECT INTO within another statement is not supported"},
-        {"alter domain d add b int", "0A000@1 ALTER DOMAIN is not supported"},
+        {"alter domain d add b int", "0A000@1 ALTER DOMAIN ... ADD is not supported"},
         {"merge into t using s on true", "0A000@1 MERGE is not supported"},
         {"prepare transaction 'x'", "0A000@9 PREPARE TRANSACTION is not supported"},
         {"commit prepared 'x'", "0A000@1 COMMIT PREPARED is not supported"},

@@ -42,3 +42,10 @@ SELECT s.id, q.boss FROM "Far away"."Stone" s JOIN quarry q ON q.id = s.quarry O
 SELECT indexdef FROM pg_indexes WHERE tablename IN ('tagged', 'tags_z') ORDER BY 1;
 SELECT matviewname, ispopulated FROM pg_matviews ORDER BY 1;
 SELECT * FROM tags_x;
+INSERT INTO "Far away".gem DEFAULT VALUES;
+INSERT INTO "Far away".gem (l) VALUES ('dark');
+INSERT INTO "Far away".gem (m) VALUES ('c');
+INSERT INTO "Far away".gem (m) VALUES (NULL);
+INSERT INTO "Far away".gem (n) VALUES (10);
+SELECT *, pg_typeof(h), obj_description('"Far away".hardness'::regtype, 'pg_type') FROM "Far away".gem ORDER BY m;
+SELECT obj_description(oid, 'pg_constraint') FROM pg_constraint WHERE conname = 'known';

@@ -119,3 +119,15 @@ CREATE MATERIALIZED VIEW tags_later AS SELECT q.id, q.boss FROM quarry q GROUP B
 CREATE EXTENSION IF NOT EXISTS pg_trgm;
 CREATE EXTENSION IF NOT EXISTS btree_gin;
 CREATE INDEX tag_words ON tagged USING gin (day, tag gin_trgm_ops, to_tsvector('english', tag)) WHERE tag <> '';
+-- These names sort before those of the objects that they need.
+CREATE TYPE "Far away".tone AS ENUM ('dark', 'pale', 'white');
+CREATE FUNCTION "Far away".usual() RETURNS int RETURN 7;
+CREATE DOMAIN "Far away".light "Far away".tone DEFAULT 'pale' CHECK (VALUE <> 'dark');
+CREATE DOMAIN "Far away"."Mark" varchar(4) COLLATE "C" NOT NULL DEFAULT 'a' CONSTRAINT known CHECK (VALUE IN ('a', 'b'));
+CREATE DOMAIN "Far away".hardness int DEFAULT "Far away".usual() CHECK (VALUE BETWEEN 1 AND 10);
+COMMENT ON DOMAIN "Far away".hardness IS 'Mohs';
+COMMENT ON CONSTRAINT known ON DOMAIN "Far away"."Mark" IS 'two marks';
+CREATE FUNCTION "Far away".harder(h "Far away".hardness) RETURNS "Far away".hardness RETURN h + 1;
+CREATE TABLE "Far away".gem (l "Far away".light CHECK (l::"Far away".tone <> 'white'), m "Far away"."Mark",
+    h "Far away".hardness, unknown "Far away".hardness DEFAULT NULL, n int CHECK ("Far away".harder(n) > 0));
+INSERT INTO "Far away".gem (m) VALUES ('b');

@@ -2,6 +2,7 @@
 
 The first letter of a name tells what it is: s a schema, t a table, v a view, m a materialized view, q a sequence,
 i an index, e an enum type, f a function of an integer, h one of an enum, g a trigger function, and r a constraint.
+Domains are d over integers and o over enums, whose columns are u.
 Columns are c for integers, k for enums and n for serial numbers, whose values are never compared."""
 import random
 
@@ -10,7 +11,7 @@ RELATION = "JOIN pg_class c ON c.oid = {} " + OWN.format("relnamespace")
 OBJECTS = f"""
     SELECT nspname, relname::text, coalesce(obj_description(c.oid, 'pg_class'), '') FROM pg_class c
         {OWN.format('relnamespace')}
-    UNION ALL SELECT nspname, typname, '' FROM pg_type {OWN.format('typnamespace')} AND typtype = 'e'
+    UNION ALL SELECT nspname, typname, '' FROM pg_type {OWN.format('typnamespace')} AND typtype IN ('e', 'd')
     UNION ALL SELECT nspname, proname, pg_get_function_identity_arguments(p.oid) FROM pg_proc p
         {OWN.format('pronamespace')}
     UNION ALL SELECT '', nspname, '' FROM pg_namespace WHERE nspname ~ '^s[0-9]'
@@ -18,10 +19,11 @@ OBJECTS = f"""
         AND attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'v', 'm')
     UNION ALL SELECT relname, conname, coalesce(obj_description(k.oid, 'pg_constraint'), '') FROM pg_constraint k
         {RELATION.format('conrelid')}
+    UNION ALL SELECT typname, conname, '' FROM pg_constraint JOIN pg_type t ON t.oid = contypid WHERE t.oid > 16384
     UNION ALL SELECT relname, tgname, '' FROM pg_trigger {RELATION.format('tgrelid')} AND NOT tgisinternal
     UNION ALL SELECT typname, enumlabel, '' FROM pg_enum JOIN pg_type t ON t.oid = enumtypid"""
 KINDS = {"t": "TABLE", "v": "VIEW", "m": "MATERIALIZED VIEW", "q": "SEQUENCE", "i": "INDEX", "e": "TYPE",
-         "f": "FUNCTION", "g": "FUNCTION", "h": "FUNCTION", "s": "SCHEMA"}
+         "f": "FUNCTION", "g": "FUNCTION", "h": "FUNCTION", "s": "SCHEMA", "d": "DOMAIN", "o": "DOMAIN"}
 
 
 class Missing(Exception):
@@ -95,8 +97,9 @@ class Graphs:
                            lambda: f"({self.test(table)})::int",
                            lambda: f"(CASE WHEN {self.part(table, 'c')} > 0 THEN {self.constant()} END IS NULL)::int")
 
-    def value(self):
+    def value(self, with_domains=True):
         return self.one_of(lambda: "7", lambda: f"{self.any('f')}(2)", lambda: f"ascii({self.constant()}::text)",
+                           *[lambda: f"3::{self.any('d')} + 0"] * with_domains,
                            lambda: f"least(nextval('{self.any('q')}'), 1)::int",
                            lambda: f"{(function := self.any('h'))}({self.label_for(function)})")
 
@@ -121,6 +124,13 @@ class Graphs:
                 lambda: f"RETURN (SELECT min({self.part(source := self.any('tv'), 'c')}) * 0 FROM {source})")),
             lambda: f"CREATE FUNCTION {self.new('g')}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'")
 
+    def domain(self):
+        return self.one_of(
+            lambda: f"CREATE DOMAIN {self.new('d')} int NOT NULL DEFAULT {self.value(with_domains=False)} CHECK ("
+                    + self.one_of(lambda: "VALUE >= 0", lambda: f"VALUE <= ascii({self.constant()}::text)") + ")",
+            lambda: f"CREATE DOMAIN {self.new('o')} {(value := self.constant()).split('::')[1]} DEFAULT {value} "
+                    f"CHECK (VALUE >= {value})")
+
     def table(self):
         table, serial = self.new("t"), self.pick(["serial", "int GENERATED ALWAYS AS IDENTITY"])
         return (f"CREATE TABLE {table} ({self.name('c')} int DEFAULT 1 CONSTRAINT {self.name('r')} PRIMARY KEY, "
@@ -132,6 +142,7 @@ class Graphs:
         add = f"ALTER TABLE {table} ADD"
         return self.one_of(
             lambda: f"{add} {self.name('k')} {(value := self.constant()).split('::')[1]} DEFAULT {value}",
+            lambda: f"{add} {self.name('c')} {self.any('d')}", lambda: f"{add} {self.name('u')} {self.any('o')}",
             lambda: f"{add} {self.name('c')} int DEFAULT {self.value()}",
             lambda: f"{add} {self.name('c')} int GENERATED ALWAYS AS ({self.rule(table)}) STORED",
             lambda: f"{add} {self.name('c')} int CONSTRAINT {self.name('r')} REFERENCES {self.any('t')}",
@@ -147,7 +158,7 @@ class Graphs:
     def creation(self):
         return self.one_of(
             self.table, *[self.function] * 3, *[self.addition] * 8, lambda: f"CREATE SCHEMA {self.name('s')}",
-            lambda: f"CREATE SEQUENCE {self.new('q')}",
+            lambda: f"CREATE SEQUENCE {self.new('q')}", *[self.domain] * 2,
             lambda: f"CREATE TYPE {self.new('e')} AS ENUM ('{self.name('l')}', '{self.name('l')}')",
             *[lambda: f"CREATE {KINDS[(kind := self.pick('vvm'))]} {self.new(kind)} AS {self.query()}"] * 4)
 
@@ -155,7 +166,7 @@ class Graphs:
         target, cascade = self.any(KINDS), self.pick(["", " CASCADE"])
         letter = bare(target)[0]
         return self.one_of(
-            *[lambda: f"ALTER {KINDS[letter]} {target} RENAME TO {self.name(letter)}"] * 3,
+            *[lambda: f"ALTER {KINDS[letter].replace('DOMAIN', 'TYPE')} {target} RENAME TO {self.name(letter)}"] * 3,
             *[lambda: f"ALTER {KINDS[bare(moved := self.any('tvmqefgh'))[0]]} {moved} SET SCHEMA {self.schema()}"] * 2,
             *[lambda: f"DROP {KINDS[letter]} {target}{cascade}"] * 2,
             lambda: f"ALTER TYPE {(enum := self.any('e'))} RENAME VALUE '{self.part(enum, 'l')}' TO '{self.name('l')}'",

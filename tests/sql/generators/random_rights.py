@@ -9,6 +9,7 @@ CREATE TABLE payroll AS SELECT {SECRET} AS amount;
 CREATE FUNCTION vault.top() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
 CREATE FUNCTION locked() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
 REVOKE EXECUTE ON FUNCTION locked FROM PUBLIC;
+CREATE DOMAIN vault.pay int DEFAULT vault.top(); CREATE DOMAIN pay int DEFAULT locked();
 CREATE TYPE size AS ENUM ('small', 'big');
 CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(1, 4);
 GRANT REFERENCES ON shelf TO guest;
@@ -61,6 +62,8 @@ HOOKS = [
     "ALTER TABLE {t} ADD c{n} int DEFAULT own.hook()",
     "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS (own.same(id)) STORED",
     "CREATE INDEX ON {t} (size, (x + 1))",
+    "CREATE DOMAIN own.d{n} int DEFAULT own.hook() CHECK (current_user = 'guest' OR "
+    "nextval('public.alarm'::text) < 0); ALTER TABLE {t} ALTER p TYPE own.d{n}, ADD c{n} own.d{n}",
 ]
 DEFINITIONS = [
     "ALTER TABLE {t} RENAME TO aside{n}; "
@@ -74,6 +77,9 @@ DEFINITIONS = [
     "ALTER TABLE {t} ADD c{n} int DEFAULT {private}",
     "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS ({private}) STORED",
     "ALTER TABLE {t} ALTER x SET DEFAULT {private}",
+    "CREATE DOMAIN own.d{n} int DEFAULT {private}; ALTER TABLE {t} ADD c{n} own.d{n}",
+    "ALTER TABLE {t} ADD c{n} {domain}",
+    "CREATE TABLE own.made{n} AS SELECT NULL::{domain}; INSERT INTO own.made{n} DEFAULT VALUES",
     "ALTER TABLE {t} ALTER x TYPE int USING {private}",
     "ALTER TABLE {t} ADD CHECK (own.note({private}) > 0) {valid}",
     "CREATE TABLE own.made{n} (x int DEFAULT {private}); INSERT INTO own.made{n} DEFAULT VALUES",
@@ -180,7 +186,7 @@ def steps_of(seed: int) -> list[tuple[str, int, str]]:
         return rng.choice(templates).format(
             t=f"own.{name}", u=f"own.{other}", name=name, n=rng.randrange(1000), k=rng.randint(1, 3),
             parent=rng.choice([f"own.{other}", "public.shelf"]),
-            private=rng.choice(["vault.top()", "public.locked()"]),
+            private=rng.choice(["vault.top()", "public.locked()"]), domain=rng.choice(["vault.pay", "public.pay"]),
             action=rng.choice(["CASCADE", "SET NULL", "SET DEFAULT", "NO ACTION"]),
             when=rng.choice(["BEFORE", "AFTER"]),
             deferred=rng.choice(["", "DEFERRABLE INITIALLY DEFERRED"]), each=rng.choice(["ROW", "STATEMENT"]),

@@ -1,0 +1,67 @@
+"""Domains across nodes, their refused forms, and their feature level."""
+from cairntest import pgwire
+from cairntest.check import equal, test
+from cairntest.processes import Cluster
+
+
+def error_of(run, *arguments):
+    try:
+        run(*arguments)
+    except pgwire.PgError as error:
+        return error
+    raise AssertionError(f"{arguments} succeeded")
+
+
+@test
+def statements_follow_a_domain_that_another_node_replaces():
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as admin, cluster[2].connect() as user:
+        admin.run("CREATE DOMAIN small int CHECK (VALUE < 10); CREATE TABLE t (a int)")
+        user.prepare("cast", "SELECT $1::small")
+        user.prepare("add", "INSERT INTO t VALUES ($1)")
+        equal("7", user.execute("cast", "7").value)
+        user.execute("add", "1")
+        admin.run("DROP DOMAIN small; CREATE DOMAIN small int CHECK (VALUE < 5); ALTER TABLE t ALTER a TYPE small")
+        equal("23514", error_of(user.execute, "add", "7").sqlstate)
+        equal("23514", error_of(user.execute, "cast", "7").sqlstate)
+        admin.run("DROP TABLE t; DROP DOMAIN small; CREATE DOMAIN small int")
+        equal("7", user.execute("cast", "7").value)
+
+        user.run("BEGIN; CREATE TABLE u (a small)")
+        admin.run("DROP DOMAIN small")
+        equal("40001", error_of(user.run, "COMMIT").sqlstate)
+
+
+@test
+def unsupported_forms_of_domains_are_refused_by_name():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE DOMAIN d int; CREATE FUNCTION f(x int) RETURNS bool RETURN x > 0; CREATE TEMP SEQUENCE s")
+        for statement, words in [("ALTER DOMAIN d ADD CHECK (VALUE > 0)", "ALTER DOMAIN ... ADD"),
+                                 ("ALTER DOMAIN d SET NOT NULL", "ALTER DOMAIN ... SET"),
+                                 ("ALTER DOMAIN d RENAME TO e", "ALTER DOMAIN ... RENAME"),
+                                 ("CREATE TABLE t (a d[])", "arrays of domains"),
+                                 ("SELECT NULL::_d", "arrays of domains"),
+                                 ("CREATE DOMAIN e d", "other domains"),
+                                 ("CREATE DOMAIN e int CHECK (VALUE::d > 0)", "other domains"),
+                                 ("CREATE DOMAIN e int CHECK (f(VALUE))", "stored functions"),
+                                 ("CREATE DOMAIN e int DEFAULT nextval('s')", "temporary objects")]:
+            error = error_of(sql.run, statement)
+            equal(("0A000", True), (error.sqlstate, words in str(error)), f"{statement}: {error}")
+        equal("54000", error_of(sql.run, "CREATE DOMAIN e int" + " CHECK (true)" * 101).sqlstate)
+
+
+@test
+def a_record_that_a_trigger_returns_is_checked_against_the_domains():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("""CREATE DOMAIN d int CHECK (VALUE > 0); CREATE TABLE t (a d);
+            CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql
+                AS 'DECLARE r record; BEGIN SELECT NEW.a - 1 INTO r; RETURN r; END';
+            CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()""")
+        equal("1", sql.query("INSERT INTO t VALUES (2) RETURNING a").value)
+        equal("23514", error_of(sql.run, "INSERT INTO t VALUES (1)").sqlstate)
+
+
+@test
+def domains_wait_for_feature_level_6():
+    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as sql:
+        error = error_of(sql.run, "CREATE DOMAIN d int")
+        equal(("0A000", True), (error.sqlstate, "feature level 6" in str(error)), error)

@@ -1,0 +1,146 @@
+-- Domains: every way in which a value enters one.
+\set VERBOSITY terse
+CREATE DOMAIN percent AS int CHECK (VALUE BETWEEN 0 AND 100);
+CREATE DOMAIN code varchar(3) NOT NULL DEFAULT 'abc' CONSTRAINT lower_case CHECK (VALUE ~ '^[a-z]*$') CHECK (VALUE <> 'no');
+CREATE DOMAIN price numeric(6, 2) DEFAULT 1.005;
+CREATE DOMAIN pair int[] CHECK (cardinality(VALUE) = 2);
+CREATE DOMAIN inverse int CHECK (VALUE <> 0) CHECK (10 / VALUE > 0);
+CREATE DOMAIN anything int CHECK ('true') CHECK (NULL);
+CREATE DOMAIN never int CHECK ('false');
+-- Casts
+SELECT 5::percent + 100, '7'::percent, percent '8', 9.6::percent, NULL::percent, 'abcd'::code, 1.239::price, ('{1,2}'::pair)[2], 1::anything;
+SELECT pg_typeof(5::percent), pg_typeof(5::percent + 1), pg_typeof(5::percent::int), pg_typeof((SELECT 'a'::code));
+SELECT 101::percent;
+SELECT NULL::code;
+SELECT 'A'::code;
+SELECT 'no'::code;
+SELECT ARRAY[1]::pair;
+SELECT 1::never;
+SELECT g::inverse FROM generate_series(2, 0, -1) g;
+SELECT 0::percent::inverse;
+SELECT v::code FROM (VALUES ('a'), ('no'), ('B'), (NULL)) t (v);
+SELECT CASE WHEN g < 101 THEN g::percent END FROM generate_series(100, 101) g;
+SELECT (g % 2)::percent, count(*) FROM generate_series(1, 3000) g GROUP BY (g % 2)::percent ORDER BY 1;
+SELECT generate_series(99, 100)::percent;
+SELECT * FROM json_to_record('{"a": 101}') AS r (a percent);
+PREPARE p (percent, price) AS SELECT $1, $2;
+EXECUTE p (1, 1.239);
+EXECUTE p (101, 1);
+-- Writes and defaults
+CREATE TABLE exam (id percent PRIMARY KEY, c code, p price, q price DEFAULT 2, r price DEFAULT NULL);
+INSERT INTO exam VALUES (1), (2) RETURNING *;
+INSERT INTO exam VALUES (3);
+INSERT INTO exam VALUES (4);
+INSERT INTO exam VALUES (101);
+INSERT INTO exam VALUES (5, NULL);
+INSERT INTO exam VALUES (5, 'abcd');
+INSERT INTO exam SELECT '101';
+INSERT INTO exam SELECT id + 100 FROM exam;
+INSERT INTO exam SELECT 5::percent UNION ALL SELECT 101;
+INSERT INTO exam SELECT * FROM (VALUES (5::percent), (101)) v;
+INSERT INTO exam SELECT x FROM (SELECT 5::percent x) a FULL JOIN (SELECT 101 x) b USING (x);
+INSERT INTO exam SELECT x FROM (SELECT 5::percent x) a RIGHT JOIN (SELECT 101 x) b USING (x);
+INSERT INTO exam SELECT lag(5::percent, 1, 101) OVER ();
+INSERT INTO exam VALUES (1) ON CONFLICT (id) DO UPDATE SET c = upper(excluded.c);
+UPDATE exam SET id = id + 100 WHERE id = 1;
+UPDATE exam SET (c, p) = (SELECT 'X', 1);
+UPDATE exam SET c = NULL WHERE false;
+UPDATE exam SET c = DEFAULT, p = 3.333 WHERE id = 1::percent RETURNING *;
+COPY exam (id) FROM stdin;
+10
+\.
+COPY exam (id, c) FROM stdin;
+11	a
+12	\N
+\.
+SELECT * FROM json_populate_record(NULL::exam, '{"id": 1, "c": "X"}');
+SELECT count(*), max(id), sum(id::int::percent) FROM exam WHERE (id * 2)::percent > 2;
+SELECT count(*) FROM exam WHERE (id * 20)::percent > 2;
+ALTER TABLE exam ALTER r DROP DEFAULT, ALTER q SET DEFAULT NULL;
+INSERT INTO exam VALUES (20) RETURNING *;
+CREATE DOMAIN required int NOT NULL CHECK (VALUE < 10);
+CREATE TABLE computed (a int, b required GENERATED ALWAYS AS (a * 2) STORED, c int GENERATED ALWAYS AS (a::percent) STORED);
+INSERT INTO computed VALUES (1) RETURNING *;
+INSERT INTO computed VALUES (-1);
+UPDATE computed SET a = 5;
+CREATE INDEX ON computed ((a::inverse));
+INSERT INTO computed VALUES (0);
+SELECT a FROM computed WHERE a::inverse = 1;
+-- A value is computed once, and is not checked again while it stays in its domain.
+CREATE SEQUENCE tickets;
+CREATE DOMAIN ticket int DEFAULT nextval('tickets') CHECK (VALUE > 0 AND VALUE < current_setting('app.max')::int);
+SET app.max = 10;
+CREATE TABLE queue (t ticket, n int);
+INSERT INTO queue (n) VALUES (1), (2) RETURNING *;
+SET app.max = 0;
+UPDATE queue SET n = n + 1, t = t;
+ALTER TABLE queue ALTER n TYPE text;
+UPDATE queue SET t = t + 0;
+ALTER TABLE queue ADD u ticket;
+SET app.max = 100000;
+ALTER TABLE queue ADD u ticket NOT NULL;
+SELECT count(DISTINCT u) FROM queue;
+CREATE TABLE padded AS SELECT c FROM queue LEFT JOIN exam ON false;
+SELECT c, pg_typeof(c) FROM padded;
+INSERT INTO padded VALUES (NULL);
+-- Cascades
+CREATE TABLE parent (id int PRIMARY KEY);
+CREATE TABLE child (a required REFERENCES parent ON UPDATE CASCADE ON DELETE SET NULL, b percent DEFAULT 200 REFERENCES parent ON DELETE SET DEFAULT);
+INSERT INTO parent VALUES (1), (2), (200);
+INSERT INTO child VALUES (1, 2);
+UPDATE parent SET id = 11 WHERE id = 1;
+DELETE FROM parent WHERE id = 1;
+DELETE FROM parent WHERE id = 2;
+UPDATE parent SET id = 3 WHERE id = 1;
+TABLE child;
+-- Schema changes
+CREATE TABLE old (a int);
+ALTER TABLE old ADD b required;
+INSERT INTO old VALUES (150);
+INSERT INTO old VALUES (150, 1);
+ALTER TABLE old ADD c required;
+ALTER TABLE old ADD c percent DEFAULT 101;
+ALTER TABLE old ADD c percent NOT NULL;
+ALTER TABLE old ADD c percent GENERATED ALWAYS AS (a) STORED;
+ALTER TABLE old ADD c code, ADD d percent;
+ALTER TABLE old ALTER a TYPE percent;
+ALTER TABLE old ALTER d TYPE required;
+ALTER TABLE old ALTER b TYPE required USING b + 10;
+ALTER TABLE old ALTER a TYPE percent USING a / 2, ALTER b TYPE int;
+INSERT INTO old VALUES (1, 1000);
+SELECT * FROM old ORDER BY a;
+CREATE TABLE alike (LIKE old);
+INSERT INTO alike VALUES (101);
+-- Functions
+CREATE FUNCTION twice(x percent DEFAULT 101) RETURNS percent IMMUTABLE RETURN x * 2;
+SELECT twice(4), pg_typeof(twice(4));
+SELECT twice(-1);
+SELECT twice(51);
+SELECT twice();
+CREATE FUNCTION same(x required) RETURNS int STRICT IMMUTABLE RETURN x;
+SELECT same(NULL);
+CREATE TABLE calls (a int CHECK (twice(a) > 0));
+CREATE INDEX ON calls (same(a));
+INSERT INTO calls VALUES (-1);
+INSERT INTO calls VALUES (10);
+INSERT INTO calls VALUES (9);
+CREATE FUNCTION nothing_found() RETURNS required LANGUAGE sql AS 'SELECT 1 WHERE false';
+SELECT nothing_found();
+CREATE FUNCTION bump(x percent) RETURNS price LANGUAGE plpgsql AS 'BEGIN x := x + 1; RETURN x / 3.0; END';
+SELECT bump(99);
+SELECT bump(100);
+DO 'DECLARE v code; BEGIN END';
+DO $$ DECLARE v price; w percent := 1; BEGIN RAISE NOTICE '% %', v, pg_typeof(w); SELECT 101 INTO w; END $$;
+DO 'DECLARE v exam.id%TYPE; BEGIN FOR v IN SELECT 101 LOOP END LOOP; END';
+DO 'DECLARE r exam%ROWTYPE; BEGIN r.id := 101; END';
+DO 'DECLARE r exam; BEGIN SELECT 101 INTO r; END';
+DO 'DECLARE r exam; BEGIN SELECT 1 INTO r; END';
+DO 'DECLARE r record; BEGIN SELECT * INTO r FROM exam; r.id := 101; END';
+DO $$ DECLARE v percent := 1; BEGIN v := 101; EXCEPTION WHEN check_violation THEN RAISE NOTICE 'still %', v; END $$;
+CREATE FUNCTION shift() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a := NEW.a - 50; RETURN NEW; END';
+CREATE TRIGGER shift BEFORE INSERT ON alike FOR EACH ROW EXECUTE FUNCTION shift();
+INSERT INTO alike VALUES (120);
+INSERT INTO alike VALUES (20);
+INSERT INTO alike VALUES (70) RETURNING a;
+SET client_min_messages = warning;
+DROP DOMAIN percent, code, price, pair, inverse, anything, never, required, ticket CASCADE;
