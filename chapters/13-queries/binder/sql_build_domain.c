@@ -55,7 +55,7 @@ static enum status check_values(struct sql_eval_context *context,
         TRY(sql_expr_eval(state, context, &batch, &truth, error));
         for (uint32_t i = 0; i < batch.selection.count; i++) {
             uint32_t row = sql_selected(rows, i);
-            if (sql_column_is_null(truth, row) || sql_column_is_true(truth, row)) continue;
+            if (sql_column_is_null(truth, row) || sql_column_get(truth, row).boolean) continue;
             status = refuse(domain, &domain->checks[c], row, context->arena, error);
             batch.selection.count = i;
         }

@@ -332,7 +332,7 @@ static struct sql_enum *enums_of(struct arena *arena, const RoutineDescriptor *r
         for (size_t v = 0; v < type->n_values; v++)
             values[v] = slice_of(type->values[v].data, type->values[v].len);
         enums[i] = (struct sql_enum){(enum sql_type)type->oid, type->schema, type->name, values,
-                                     (uint32_t)type->n_values};
+                                     (uint32_t)type->n_values, NULL};
     }
     return enums;
 }
