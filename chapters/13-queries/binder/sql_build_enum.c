@@ -58,6 +58,10 @@ enum status sql_build_enum_call(struct sql_build *build, struct slice name, stru
     enum sql_type declared = last->domain ? last->domain : type;
     if (sql_type_enum(declared) && arg_count == 1 &&
         slice_equal(name, SLICE_LITERAL("pg_typeof"))) {
+        const struct sql_enum *domain; /* if this fails, a function binds again with the catalog */
+        if (last->domain)
+            TRY(sql_build_find_enum(build, (struct sql_enum_key){.type = declared}, &domain,
+                                    error));
         struct slice text = slice_of_string(sql_build_type_name(build, declared));
         struct sql_expr *format[] = {sql_build_string(build, SLICE_LITERAL("%s"), position),
                                      sql_build_string(build, text, position), last};

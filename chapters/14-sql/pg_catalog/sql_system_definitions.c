@@ -80,6 +80,10 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
     struct sql_table_column target = {.name = "", .type = type};
     struct sql_expr *expr;
     struct sql_error ignored;
+    if (table->kind == AST_DOMAIN && table->use_count > 0) { /* it has no copies of functions */
+        build.objects = &system->context->objects;
+        build.stored_text = true;
+    }
     if (text == NULL ||
         sql_bind_table_text(&build, table, text, "definitions", &expr, &ignored) != STATUS_OK ||
         sql_type_default(&build, &target, &expr, &ignored) != STATUS_OK)

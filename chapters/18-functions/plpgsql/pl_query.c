@@ -433,6 +433,7 @@ enum status pl_evaluate(struct pl_frame *frame, const struct pl_query *query,
     if (rows.count > 1 && plpgsql)
         return sql_error_set(frame->error, SQLSTATE_CARDINALITY_VIOLATION,
                              "query returned more than one row");
+    if (!plpgsql) frame->row_count = rows.count;
     *out = rows.count > 0 ? rows.values[0] : sql_datum_null(rows.columns[0].type.type);
     return STATUS_OK;
 }

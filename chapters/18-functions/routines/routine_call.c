@@ -292,7 +292,9 @@ static enum status take_result(struct pl_frame *frame, struct arena *arena, stru
                              "return type mismatch in function declared to return %s",
                              sql_type_info(out->type)->format_name);
     TRY(pl_convert(frame, SQL_TYPED(out->type), &value));
-    TRY(pl_check_domain(frame, program->routine->result_domain_oid, &value));
+    /* As in PostgreSQL, a query without a row yields NULL in any domain. */
+    if (program->routine->plpgsql || frame->row_count > 0)
+        TRY(pl_check_domain(frame, program->routine->result_domain_oid, &value));
     *out = sql_datum_dup(arena, &value);
     return STATUS_OK;
 }

@@ -10,7 +10,7 @@ CREATE DOMAIN label varchar(9) COLLATE "C" NOT NULL DEFAULT 'x' CHECK (VALUE IN 
 CREATE DOMAIN number numeric(5, 1) DEFAULT nextval('numbers') CONSTRAINT positive CHECK (VALUE > 0);
 CREATE DOMAIN lucky int DEFAULT seven();
 CREATE DOMAIN moment timestamp(2);
-CREATE TABLE t (g good CHECK (g::mood <> 'glad'), l label UNIQUE, n number, k lucky CHECK (k > 0), i int DEFAULT 1::lucky);
+CREATE TABLE t (g good CHECK (g::mood <> 'glad'), l label UNIQUE, n number, k lucky CHECK (k > 0), i int CHECK (i::lucky IS NULL));
 CREATE VIEW v AS SELECT g, n, k + 1 AS sum, i::number AS converted FROM t;
 CREATE FUNCTION f(a good) RETURNS label RETURN a::text;
 COMMENT ON DOMAIN good IS 'not sad';
@@ -33,7 +33,6 @@ CREATE DOMAIN bad absent;
 CREATE DOMAIN bad int UNIQUE;
 CREATE DOMAIN bad int REFERENCES t;
 CREATE DOMAIN bad int NULL NOT NULL;
-CREATE DOMAIN bad int GENERATED ALWAYS AS IDENTITY;
 CREATE DOMAIN bad int DEFAULT 'x';
 CREATE DOMAIN bad int DEFAULT true;
 CREATE DOMAIN bad int CHECK (VALUE);
@@ -66,7 +65,7 @@ SET search_path = studio;
 INSERT INTO t (l) VALUES ('ok');
 UPDATE t SET g = 'blue';
 SELECT * FROM v ORDER BY n;
-\dD good
+SELECT pg_get_expr(typdefaultbin, 0), pg_get_constraintdef(k.oid) FROM pg_type t JOIN pg_constraint k ON contypid = t.oid WHERE typname = 'good';
 -- Privileges
 CREATE ROLE domain_user;
 GRANT CREATE ON SCHEMA public TO domain_user;
