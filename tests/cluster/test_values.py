@@ -44,7 +44,7 @@ def values_wait_for_feature_level_3():
 def values_beyond_the_subset_or_the_limits_are_refused():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         for path, name in (("$.a + 1", "arithmetic"), ("$.**", ".**"), ("$.size()", "size()"),
-                           ("$[0 to 1]", "subscript"), ('$ ? (@ like_regex "a")', "like_regex"),
+                           ("$[0 to 1]", "subscript"), ('$ ? (@ like_regex "a" flag "x")', "flag x"),
                            ('$ ? (@ starts with "a")', "starts with"), ("$ ? ((@ > 1) is unknown)", "is unknown")):
             fails("0A000", lambda: sql.query("SELECT $1::jsonpath", path), name)
         for sqlstate, value in (("54001", "('$' || repeat('.a', 128))::jsonpath"),

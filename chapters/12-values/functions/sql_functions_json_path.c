@@ -5,6 +5,7 @@
  * looks into an array where it needs an object or a scalar, and treats anything else as an array of
  * one. Predicates have three values, and a structural error in one makes it unknown. */
 #include "sql_json_path.h"
+#include "sql_regex.h"
 #include "sql_registry.h"
 
 /* so that AND is the minimum, and OR the maximum */
@@ -81,6 +82,13 @@ static enum status operand_items(struct evaluation *e, const struct json_path_no
     return STATUS_OK;
 }
 
+/* Adds one item's result to that of a predicate. Returns whether that is final. */
+static bool combine(const struct evaluation *e, enum truth item, enum truth *result) {
+    bool decides = item == (e->strict ? TRUTH_UNKNOWN : TRUTH_TRUE);
+    if (decides || item > *result) *result = item;
+    return decides;
+}
+
 /* True if any pair of items matches; but in strict mode, no pair may be incomparable. */
 static enum status test_comparison(struct evaluation *e, const struct json_path_node *node,
                                    enum truth *out) {
@@ -91,9 +99,7 @@ static enum status test_comparison(struct evaluation *e, const struct json_path_
     for (size_t i = 0; i < left.count; i++) {
         for (size_t j = 0; j < right.count; j++) {
             enum truth pair = compare(node->name, left.nodes[i], right.nodes[j]);
-            bool decides = pair == (e->strict ? TRUTH_UNKNOWN : TRUTH_TRUE);
-            if (decides || pair > *out) *out = pair;
-            if (decides) return STATUS_OK;
+            if (combine(e, pair, out)) return STATUS_OK;
             (void)pace_step(arena_pace(e->arena),
                             left.nodes[i]->source.len + right.nodes[j]->source.len);
             TRY(step(e));
@@ -102,10 +108,31 @@ static enum status test_comparison(struct evaluation *e, const struct json_path_
     return STATUS_OK;
 }
 
+/* True if any item matches; but in strict mode, all must be strings. */
+static enum status test_regex(struct evaluation *e, const struct json_path_node *node,
+                              enum truth *out) {
+    struct items items = {0};
+    TRY(operand_items(e, node->left, &items));
+    *out = TRUTH_FALSE;
+    for (size_t i = 0; i < items.count; i++) {
+        enum truth truth = TRUTH_UNKNOWN;
+        if (items.nodes[i]->kind == JSON_STRING) {
+            bool matches;
+            TRY(sql_regex_test(node->regex, items.nodes[i]->text, &matches, e->error));
+            truth = matches ? TRUTH_TRUE : TRUTH_FALSE;
+        }
+        if (combine(e, truth, out)) break;
+        TRY(step(e));
+    }
+    return STATUS_OK;
+}
+
 static enum status test(struct evaluation *e, const struct json_path_node *node, enum truth *out) {
     enum status status;
     if (node->kind == JSON_PATH_COMPARISON) {
         status = test_comparison(e, node, out);
+    } else if (node->kind == JSON_PATH_LIKE_REGEX) {
+        status = test_regex(e, node, out);
     } else if (node->kind == JSON_PATH_EXISTS) {
         struct items found = {0};
         status = evaluate(e, node->left, NULL, false, &found);
@@ -239,13 +266,31 @@ static bool is_silent(const struct sql_datum *args, uint32_t arg_count) {
     return arg_count > 3 && args[3].boolean;
 }
 
+/* A path, with its regular expressions, is compiled once for the rows of a batch. */
+static enum status parse_path(struct sql_eval_context *context, struct slice text,
+                              struct json_path *out, struct sql_error *error) {
+    struct kept_path {
+        struct slice text;
+        struct json_path path;
+    } *kept = context->kept;
+    if (!kept || !slice_equal(kept->text, text)) {
+        kept = ARENA_NEW(context->arena, struct kept_path);
+        kept->text = text;
+        TRY(json_path_parse_in_locale(context->arena, text, context->unicode, &kept->path, error));
+        context->kept = kept;
+    }
+    *out = kept->path;
+    return STATUS_OK;
+}
+
 /* After a structural error, `out` has the items that were found before it. */
-static enum status run(struct arena *arena, const struct sql_datum *args, uint32_t arg_count,
-                       struct items *out, struct sql_error *error) {
+static enum status run(struct sql_eval_context *context, const struct sql_datum *args,
+                       uint32_t arg_count, struct items *out, struct sql_error *error) {
+    struct arena *arena = context->arena;
     struct evaluation e = {.arena = arena, .error = error};
     struct json_path path;
     TRY(json_parse(arena, args[0].text, &e.root, error));
-    TRY(json_path_parse(arena, args[1].text, &path, error));
+    TRY(parse_path(context, args[1].text, &path, error));
     if (arg_count > 2) TRY(json_parse(arena, args[2].text, &e.variables, error));
     if (e.variables && e.variables->kind != JSON_OBJECT) {
         (void)sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -263,14 +308,14 @@ static enum status unless_silent(enum status status, bool silent) {
     return silent ? STATUS_OK : STATUS_INVALID;
 }
 
-static enum status find_items(struct arena *arena, const struct sql_datum *args, uint32_t arg_count,
-                              struct items *out, struct sql_error *error) {
-    return unless_silent(run(arena, args, arg_count, out, error), is_silent(args, arg_count));
+static enum status find_items(struct sql_eval_context *context, const struct sql_datum *args,
+                              uint32_t arg_count, struct items *out, struct sql_error *error) {
+    return unless_silent(run(context, args, arg_count, out, error), is_silent(args, arg_count));
 }
 
 SCALAR(path_exists) {
     struct items found = {0};
-    enum status status = run(context->arena, args, arg_count, &found, error);
+    enum status status = run(context, args, arg_count, &found, error);
     out->is_null = status == STATUS_NOT_FOUND;
     out->boolean = found.count > 0;
     return unless_silent(status, is_silent(args, arg_count));
@@ -278,7 +323,7 @@ SCALAR(path_exists) {
 
 SCALAR(path_match) {
     struct items found = {0};
-    TRY(find_items(context->arena, args, arg_count, &found, error));
+    TRY(find_items(context, args, arg_count, &found, error));
     enum json_kind kind = found.count == 1 ? found.nodes[0]->kind : JSON_ARRAY;
     out->is_null = kind != JSON_TRUE && kind != JSON_FALSE;
     out->boolean = kind == JSON_TRUE;
@@ -301,7 +346,7 @@ OPERATOR(match_operator, path_match)
 /* A literal's source is as it was written in the canonical path, so it is canonical too. */
 SCALAR(query_first) {
     struct items found = {0};
-    TRY(find_items(context->arena, args, arg_count, &found, error));
+    TRY(find_items(context, args, arg_count, &found, error));
     out->is_null = found.count == 0;
     if (found.count > 0) out->text = found.nodes[0]->source;
     return STATUS_OK;
@@ -310,7 +355,7 @@ SCALAR(query_first) {
 SCALAR(query_array) {
     struct items found = {0};
     struct buf text = BUF_INIT;
-    enum status status = find_items(context->arena, args, arg_count, &found, error);
+    enum status status = find_items(context, args, arg_count, &found, error);
     buf_append_byte(&text, '[');
     for (size_t i = 0; i < found.count && status == STATUS_OK; i++) {
         if (i > 0) buf_append_string(&text, ", ");
@@ -321,11 +366,12 @@ SCALAR(query_array) {
     return sql_text_take(context, &text, status, out, error);
 }
 
-static enum status query(UNUSED struct sql_eval_context *context, struct sql_rows *rows,
+static enum status query(struct sql_eval_context *context, struct sql_rows *rows,
                          struct sql_datum *out, bool *more, struct sql_error *error) {
     if (!rows->state) {
         rows->state = ARENA_NEW(rows->arena, struct items);
-        TRY(find_items(rows->arena, rows->args, rows->arg_count, rows->state, error));
+        struct sql_eval_context lasting = {.arena = rows->arena, .unicode = context->unicode};
+        TRY(find_items(&lasting, rows->args, rows->arg_count, rows->state, error));
     }
     const struct items *found = rows->state;
     *more = rows->given < found->count;

@@ -6,11 +6,13 @@
 #include "mem.h"
 #include "scan.h"
 #include "sql_format.h"
+#include "sql_regex.h"
 
 struct parser {
     struct arena *arena;
     struct slice rest;
     uint32_t node_count, depth, filter_depth;
+    bool unicode, has_regex;
     struct sql_error *error;
 };
 
@@ -58,7 +60,6 @@ static enum status unexpected(struct parser *parser) {
     if (take(parser, "/*")) return refuse(parser, "a comment");
     if (strchr("+-*/%", next)) return refuse(parser, "arithmetic");
     if (next == '\\') return refuse(parser, "an escape outside quotes");
-    if (take_keyword(parser, "like_regex")) return refuse(parser, "like_regex");
     if (take_keyword(parser, "starts")) return refuse(parser, "starts with");
     if (take_keyword(parser, "is")) return refuse(parser, "is unknown");
     struct slice token = word_at(parser->rest);
@@ -257,6 +258,53 @@ static enum status parse_operand(struct parser *parser, struct json_path_node **
     return STATUS_OK;
 }
 
+/* ---- like_regex ----------------------------------------------------------------------------- */
+
+/* Returns them in their canonical order, without repetitions. */
+static enum status parse_flags(struct parser *parser, const char **out) {
+    static const char known[] = "ismxq";
+    struct json *string;
+    *out = "";
+    if (!take_keyword(parser, "flag")) return STATUS_OK;
+    if (peek(parser) != '"') return unexpected(parser);
+    TRY(parse_string(parser, &string));
+    const char *given = arena_string(parser->arena, string->text);
+    if (strspn(given, known) != string->text.len)
+        return sql_error_set(parser->error, SQLSTATE_SYNTAX_ERROR,
+                             "unrecognized flag of like_regex in jsonpath input");
+    for (const char *flag = known; *flag; flag++) {
+        if (strchr(given, *flag)) *out = arena_printf(parser->arena, "%s%c", *out, *flag);
+    }
+    return strchr(given, 'x') && !strchr(given, 'q') ? refuse(parser, "the flag x") : STATUS_OK;
+}
+
+/* The flags are XQuery's: with s, a dot matches a newline; with m, ^ and $ match at each line. */
+static struct slice regex_options(struct arena *arena, const char *flags) {
+    char mode = strchr(flags, 's') ? 's' : 'p';
+    if (strchr(flags, 'm')) mode = strchr(flags, 's') ? 'w' : 'n';
+    if (strchr(flags, 'q')) mode = 'q';
+    return slice_of_string(arena_printf(arena, "%c%c", mode, strchr(flags, 'i') ? 'i' : 'c'));
+}
+
+/* An operand, and like_regex if that follows. */
+static enum status parse_match(struct parser *parser, struct json_path_node **out) {
+    TRY(parse_operand(parser, out));
+    if (json_path_is_predicate(*out) || !take_keyword(parser, "like_regex")) return STATUS_OK;
+    struct json_path_node *node;
+    const char *flags;
+    TRY(new_node(parser, JSON_PATH_LIKE_REGEX, &node));
+    if (peek(parser) != '"') return unexpected(parser);
+    TRY(parse_string(parser, &node->literal));
+    TRY(parse_flags(parser, &flags));
+    node->name = slice_of_string(flags);
+    node->left = *out;
+    *out = node;
+    parser->has_regex = true;
+    return (parser->unicode ? sql_regex_compile_unicode : sql_regex_compile)(
+        parser->arena, node->literal->text, regex_options(parser->arena, flags), &node->regex,
+        parser->error);
+}
+
 /* ---- binary operators ----------------------------------------------------------------------- */
 
 /* Returns the canonical spelling; NULL if no operator of this kind stands here. */
@@ -273,7 +321,7 @@ static const char *take_operator(struct parser *parser, enum json_path_kind kind
 
 static enum status parse_binary(struct parser *parser, enum json_path_kind kind,
                                 struct json_path_node **out) {
-    if (kind < JSON_PATH_COMPARISON) return parse_operand(parser, out);
+    if (kind < JSON_PATH_COMPARISON) return parse_match(parser, out);
     TRY(parse_binary(parser, kind - 1, out));
     for (const char *name; (name = take_operator(parser, kind)) != NULL;) {
         struct json_path_node *left = *out;
@@ -289,11 +337,17 @@ static enum status parse_binary(struct parser *parser, enum json_path_kind kind,
 
 enum status json_path_parse(struct arena *arena, struct slice text, struct json_path *out,
                             struct sql_error *error) {
-    struct parser parser = {.arena = arena, .rest = text, .error = error};
+    return json_path_parse_in_locale(arena, text, false, out, error);
+}
+
+enum status json_path_parse_in_locale(struct arena *arena, struct slice text, bool unicode,
+                                      struct json_path *out, struct sql_error *error) {
+    struct parser parser = {.arena = arena, .rest = text, .unicode = unicode, .error = error};
     if (peek(&parser) == 0) return sql_syntax_error(SQL_JSONPATH, text, error);
     out->strict = take_keyword(&parser, "strict");
     if (!out->strict) (void)take_keyword(&parser, "lax");
     TRY(parse_binary(&parser, JSON_PATH_OR, &out->top));
+    out->has_regex = parser.has_regex;
     return peek(&parser) == 0 ? STATUS_OK : unexpected(&parser);
 }
 
@@ -309,6 +363,15 @@ static void print_nodes(const struct json_path_node *node, enum json_path_kind a
         [JSON_PATH_ELEMENT] = "[",        [JSON_PATH_LAST_ELEMENT] = "[last]",
         [JSON_PATH_ALL_ELEMENTS] = "[*]", [JSON_PATH_FILTER] = "?(",
         [JSON_PATH_EXISTS] = "exists (",  [JSON_PATH_NOT] = "!("};
+    if (node->kind == JSON_PATH_LIKE_REGEX) {
+        if (node->kind >= around) buf_append_byte(out, '(');
+        print_nodes(node->left, node->kind, out);
+        buf_append_string(out, " like_regex ");
+        json_put_string(NULL, node->literal->text, out);
+        if (node->name.len > 0) buf_printf(out, " flag \"%s\"", (const char *)node->name.data);
+        if (node->kind >= around) buf_append_byte(out, ')');
+        return;
+    }
     if (node->right) {
         if (node->kind >= around) buf_append_byte(out, '(');
         print_nodes(node->left, node->kind, out);
@@ -342,7 +405,7 @@ static enum status read_path(const struct sql_input *input, struct slice text,
     if (text.len <= TEXT_MAX_BYTES) {
         TRY(json_path_parse(input->arena, text, &path, error));
         if (path.strict) buf_append_string(&canonical, "strict ");
-        print_nodes(path.top, JSON_PATH_COMPARISON, &canonical);
+        print_nodes(path.top, JSON_PATH_LIKE_REGEX, &canonical);
         out->text = text = arena_dup_slice(input->arena, buf_slice(&canonical));
         buf_deinit(&canonical);
     }

@@ -2,7 +2,7 @@
  *
  *   path       [lax | strict] (value | predicate)
  *   predicate  value comparison value | exists (value) | ! (predicate) | predicate && predicate
- *              | predicate || predicate
+ *              | predicate || predicate | value like_regex string [flag string]
  *   value      literal | ($ | @ | $name) accessor...
  *   accessor   .name | .* | [integer] | [last] | [*] | ? (predicate)
  *
@@ -31,6 +31,7 @@ enum json_path_kind {
     /* Predicates: first those of one operand, then the binary ones by descending precedence. */
     JSON_PATH_EXISTS,     /* left */
     JSON_PATH_NOT,        /* left */
+    JSON_PATH_LIKE_REGEX, /* left, regex; literal: the pattern; name: the flags */
     JSON_PATH_COMPARISON, /* left, right; name: == != < <= > >= */
     JSON_PATH_AND,        /* left, right, name */
     JSON_PATH_OR          /* the same */
@@ -41,11 +42,12 @@ struct json_path_node {
     struct slice name;
     int32_t index;
     struct json *literal;
+    struct sql_regex *regex;
     struct json_path_node *left, *right, *next;
 };
 
 struct json_path {
-    bool strict;
+    bool strict, has_regex;
     struct json_path_node *top;
 };
 
@@ -54,8 +56,12 @@ static inline bool json_path_is_predicate(const struct json_path_node *node) {
 }
 
 /* The tree lives in `arena` and borrows `text`, which is valid UTF-8. 42601 for a syntax error,
- * 0A000 for a construct outside the subset, 54001 beyond JSON_PATH_NODES_MAX. */
+ * 0A000 for a construct outside the subset, 54001 beyond JSON_PATH_NODES_MAX, 2201B for a
+ * malformed regular expression. */
 enum status json_path_parse(struct arena *arena, struct slice text, struct json_path *out,
                             struct sql_error *error) MUST_CHECK;
+/* The same, but character classes in regular expressions extend beyond ASCII if `unicode`. */
+enum status json_path_parse_in_locale(struct arena *arena, struct slice text, bool unicode,
+                                      struct json_path *out, struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -36,6 +36,13 @@ static const char *foreign_type(const char *name) {
     return NULL;
 }
 
+static enum status check_schema(struct binder *binder, const char *schema) {
+    struct slice quoted = slice_of_string(sql_quote_name(binder->arena, schema));
+    struct sql_datum name = sql_datum_text(SQL_TEXT, quoted), oid = {.type = SQL_REGNAMESPACE};
+    return sql_object_ask(binder->build->objects, SQL_ASK_OID, &name, 1, binder->arena, &oid,
+                          binder->error);
+}
+
 /* No schema but pg_catalog has built-in types and functions: a name in another one is looked up
  * with its schema, and not found. 3F000 if there is no such schema. */
 enum status bind_qualify(struct binder *binder, const char *schema, int position,
@@ -46,6 +53,7 @@ enum status bind_qualify(struct binder *binder, const char *schema, int position
     *name = arena_printf(binder->arena, "%s.%s", schema, *name);
     if (strcmp(schema, "public") == 0 || strcmp(schema, "information_schema") == 0)
         return STATUS_OK;
+    if (!catalog && binder->build->objects) return check_schema(binder, schema);
     enum status status = STATUS_NOT_FOUND;
     if (catalog != NULL)
         status = catalog->find_table(catalog->context, "", schema, &found, binder->error);

@@ -8,6 +8,7 @@
 #include "sql_build_internal.h"
 #include "sql_datetime.h"
 #include "sql_expansion.h"
+#include "sql_json_path.h"
 #include "sql_regex.h"
 
 /* A malformed pattern fails in every release. */
@@ -18,25 +19,36 @@ static uint32_t level_of_regex(struct arena *arena, struct slice pattern) {
     return sql_regex_level(regex);
 }
 
+static uint32_t level_of_json_path(struct arena *arena, struct slice text) {
+    struct json_path path;
+    struct sql_error ignored;
+    if (json_path_parse(arena, text, &path, &ignored) != STATUS_OK) return 0;
+    return path.has_regex ? FEATURE_LEVEL_6 : 0;
+}
+
 static const struct gate {
     const char *names; /* of functions and operators, for sql_is_among */
-    uint32_t argument; /* of type text; 0 is the first */
+    uint32_t argument; /* 0 is the first */
+    enum sql_type type;
     uint32_t (*level)(struct arena *arena, struct slice value);
     const char *what;
 } gates[] = {
     {" ~ !~ ~* !~* regexp_count regexp_instr regexp_like regexp_match regexp_matches "
      "regexp_replace regexp_split_to_array regexp_split_to_table regexp_substr substring ",
-     1, level_of_regex, "storing this regular expression"},
+     1, SQL_TEXT, level_of_regex, "storing this regular expression"},
+    {" @? @@ jsonb_path_exists jsonb_path_match jsonb_path_query jsonb_path_query_array "
+     "jsonb_path_query_first ",
+     1, SQL_JSONPATH, level_of_json_path, "storing like_regex"},
 };
 
-/* The argument is a text, or an array of them after ANY or ALL. */
+/* The argument is one value, or an array of them after ANY or ALL. */
 static enum status check_argument(const struct sql_build *build, const struct gate *gate,
                                   struct sql_expr *argument, struct sql_error *error) {
-    if (argument->type != SQL_TEXT && argument->type != SQL_ARRAY(SQL_TEXT)) return STATUS_OK;
+    if (argument->type != gate->type && argument->type != SQL_ARRAY(gate->type)) return STATUS_OK;
     struct sql_expr *folded = sql_expr_fold(build->arena, argument);
     struct sql_array values;
     if (folded->kind != SQL_EXPR_CONST || folded->constant.is_null) return STATUS_OK;
-    TRY(sql_array_members(build->arena, &folded->constant, SQL_TEXT, &values, error));
+    TRY(sql_array_members(build->arena, &folded->constant, gate->type, &values, error));
     for (uint32_t i = 0; i < values.count; i++) {
         if (values.elements[i].is_null) continue;
         uint32_t level = gate->level(build->arena, values.elements[i].text);

@@ -195,11 +195,12 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
         parser_expect(parser, KW_ON);
         action->kind = AST_CLUSTER_ON;
         action->name = parser_name(parser);
-    } else if (parser_at_ahead(parser, 1, KW_WITHOUT) && parser_at_ahead(parser, 2, KW_CLUSTER)) {
+    } else if (parser_at(parser, KW_SET) && parser_at_ahead(parser, 1, KW_WITHOUT)) {
         parser_expect(parser, KW_SET);
         parser_expect(parser, KW_WITHOUT);
-        parser_expect(parser, KW_CLUSTER);
-        action->kind = AST_CLUSTER_ON;
+        bool oids = alter->kind != AST_INDEX && parser_accept_word(parser, "oids");
+        if (!oids) parser_expect(parser, KW_CLUSTER);
+        action->kind = oids ? AST_SET_OPTIONS : AST_CLUSTER_ON;
     } else if (parser_at_set_logging(parser)) {
         parser_advance(parser);
         action->kind = parser_at(parser, KW_UNLOGGED) ? AST_SET_UNLOGGED : AST_SET_LOGGED;

@@ -99,6 +99,14 @@ static enum ast_on_commit on_commit(struct parser *parser) {
     return deletes ? AST_DELETE_ROWS : AST_PRESERVE_ROWS;
 }
 
+/* WITH (...), WITHOUT OIDS, or nothing. */
+static struct ast_table_options table_options(struct parser *parser) {
+    if (parser_accept(parser, KW_WITH)) return parser_table_options(parser, false);
+    if (parser_accept(parser, KW_WITHOUT) && !parser_accept_word(parser, "oids"))
+        parser_syntax_error(parser);
+    return (struct ast_table_options){0};
+}
+
 static void create_table(struct parser *parser, struct ast_statement *statement, bool temporary,
                          bool unlogged) {
     struct ast_create_table *create = ARENA_NEW(parser->arena, struct ast_create_table);
@@ -113,9 +121,9 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
                                .unlogged = unlogged,
                                .if_not_exists = create->if_not_exists};
     if (parser_names_without_types(parser, &as.columns) || parser_at(parser, KW_AS) ||
-        parser_at(parser, KW_WITH) || parser_at(parser, KW_ON) ||
+        parser_at(parser, KW_WITH) || parser_at(parser, KW_WITHOUT) || parser_at(parser, KW_ON) ||
         parser_at_word(parser, "tablespace")) {
-        if (parser_accept(parser, KW_WITH)) as.options = parser_table_options(parser, false);
+        as.options = table_options(parser);
         as.on_commit = on_commit(parser);
         parser_tablespace(parser);
         create_as(parser, statement, &as);
@@ -129,7 +137,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
         {KW_PARTITION, "PARTITION BY is"},
         {KW_USING, "USING (access method) is"},
     };
-    if (parser_accept(parser, KW_WITH)) create->options = parser_table_options(parser, false);
+    create->options = table_options(parser);
     parser_refuse_any(parser, suffixes, ARRAY_LEN(suffixes));
     create->on_commit = on_commit(parser);
     parser_tablespace(parser);

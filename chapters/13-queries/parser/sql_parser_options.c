@@ -1,6 +1,7 @@
 /* sql_parser_options.c - a table's storage parameters: WITH (hash_shards = 16, replicas = 5), and
  * the same behind SET and RESET. */
 #include "locality.h"
+#include "sql_datetime.h"
 #include "sql_parser_internal.h"
 
 /* A scan asks every shard, and a write waits for a majority of the replicas. */
@@ -42,6 +43,41 @@ static const char *region_value(struct parser *parser) {
     return name;
 }
 
+/* They tune PostgreSQL's vacuum, TOAST and workers, which Cairn does not have. */
+static const char ignored_flags[] =
+    " autovacuum_enabled oids vacuum_index_cleanup vacuum_truncate ";
+static const char ignored_numbers[] =
+    " autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_freeze_max_age"
+    " autovacuum_freeze_min_age autovacuum_freeze_table_age autovacuum_multixact_freeze_max_age"
+    " autovacuum_multixact_freeze_min_age autovacuum_multixact_freeze_table_age"
+    " autovacuum_vacuum_cost_delay autovacuum_vacuum_cost_limit"
+    " autovacuum_vacuum_insert_scale_factor autovacuum_vacuum_insert_threshold"
+    " autovacuum_vacuum_scale_factor autovacuum_vacuum_threshold log_autovacuum_min_duration"
+    " parallel_workers toast_tuple_target ";
+
+/* Consumes such a parameter and checks the type of its value. False if it is another one. */
+static bool ignored_option(struct parser *parser, bool reset) {
+    int position = parser_position(parser);
+    if (parser_accept_word(parser, "toast")) parser_expect_self(parser, '.');
+    const char *name = parser_label(parser);
+    if (parser_failed(parser)) return true;
+    bool is_flag = sql_is_among(slice_of_string(name), ignored_flags);
+    if (!is_flag && !sql_is_among(slice_of_string(name), ignored_numbers)) return false;
+    if (reset) return true;
+    const char *text = parser_accept_operator(parser, "=") ? parser_variable_value(parser) : "true";
+    if (parser_failed(parser)) return true;
+    if (strcmp(name, "vacuum_index_cleanup") == 0 && strcmp(text, "auto") == 0) return true;
+    struct sql_datum value;
+    struct sql_error invalid;
+    if (sql_datum_parse(parser->arena, NULL, SQL_TYPED(is_flag ? SQL_BOOL : SQL_FLOAT8),
+                        slice_of_string(text), &value, &invalid) != STATUS_OK)
+        parser_error(parser, position, SQLSTATE_INVALID_PARAMETER_VALUE, "%s must be a %s", name,
+                     is_flag ? "boolean" : "number");
+    else if (strcmp(name, "oids") == 0 && value.boolean)
+        parser_refuse(parser, position, "a table WITH OIDS is");
+    return true;
+}
+
 static void one_option(struct parser *parser, bool reset, struct ast_table_options *options) {
     int position = parser_position(parser);
     struct ast_table_options before = *options;
@@ -56,7 +92,7 @@ static void one_option(struct parser *parser, bool reset, struct ast_table_optio
             reset ? AST_OPTION_RESET : option_value(parser, "replicas", REPLICAS_MIN, REPLICAS_MAX);
     } else if (parser_accept_word(parser, "leader_region")) {
         options->leader_region = reset ? "" : region_value(parser);
-    } else {
+    } else if (!ignored_option(parser, reset)) {
         parser_error(parser, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                      "this storage parameter is not supported: there are hash_shards, "
                      "leader_region and replicas");

@@ -304,7 +304,8 @@ bool parser_names_without_types(struct parser *parser, struct ast_names *out) {
     const struct sql_token *after = parser_peek(parser, 2);
     if (after->self != ',' && after->self != ')') return false;
     *out = parser_name_list(parser);
-    if (!parser_at(parser, KW_AS) && !parser_at(parser, KW_WITH) && !parser_at(parser, KW_ON) &&
+    if (!parser_at(parser, KW_AS) && !parser_at(parser, KW_WITH) &&
+        !parser_at(parser, KW_WITHOUT) && !parser_at(parser, KW_ON) &&
         !parser_at_word(parser, "tablespace"))
         parser_syntax_error(parser);
     return true;

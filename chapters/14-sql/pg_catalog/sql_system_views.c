@@ -270,6 +270,14 @@ static const struct system_table standard[] = {
      "a.attname AS event_object_column" RELATIONS "JOIN pg_trigger t ON t.tgrelid = c.oid "
      "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (t.tgattr) "
      "WHERE " HOLDS("INSERT, UPDATE, REFERENCES"), NULL},
+    /* Privileges on single columns cannot be granted. */
+    {13140, "column_privileges",
+     "SELECT p.grantor, p.grantee, p.table_catalog, p.table_schema, p.table_name, "
+     "a.attname AS column_name, p.privilege_type, p.is_grantable" RELATIONS
+     "JOIN information_schema.table_privileges p"
+     " ON p.table_schema = n.nspname AND p.table_name = c.relname "
+     "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped "
+     "WHERE p.privilege_type IN ('INSERT', 'SELECT', 'UPDATE', 'REFERENCES')", NULL},
     {13121, "role_table_grants",
      "SELECT * FROM information_schema.table_privileges "
      "WHERE grantee <> 'PUBLIC' OR pg_has_role(grantor, 'USAGE')", NULL},

@@ -60,6 +60,10 @@ static void put_predicate(struct sample *sample, int depth) {
         return;
     }
     put_value(sample, depth);
+    if (prng_below(&sample->prng, 4) == 0) {
+        PUT(sample, " LIKE_REGEX\"^\\u0061+\"flag \"mii\"", " like_regex \"^a+\" flag \"im\"");
+        return;
+    }
     PICK(sample, comparisons);
     put_value(sample, depth);
 }

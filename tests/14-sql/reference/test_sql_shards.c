@@ -152,7 +152,7 @@ SQL_TEST("1", 0, bad_storage_parameters_are_refused_with_the_reason) {
         {"replicas = 3, replicas = 5", "has been given another value"},
         {"hash_shards = 65", "hash_shards must be an integer from 2 to 64"},
         {"hash_shards = '99999999999999999999'", "hash_shards must be an integer from 2 to 64"},
-        {"autovacuum_enabled = off", "this storage parameter is not supported: there are "
+        {"user_catalog_table = off", "this storage parameter is not supported: there are "
                                      "hash_shards, leader_region and replicas"}};
     char sql[96];
     run(client, "CREATE TABLE t (a int)");

@@ -37,3 +37,19 @@ SELECT jsonb_path_query('1', '$', '[]');
 CREATE INDEX ON doc (jsonb_path_query_first(body, '$.a.b')) WHERE body @? '$.a';
 SELECT id FROM doc WHERE body @? '$.a' AND jsonb_path_query_first(body, '$.a.b') = '2';
 DROP TABLE doc, path;
+
+-- like_regex
+\set VERBOSITY sqlstate
+SELECT p::jsonpath FROM (VALUES ('$ ? (@ like_regex "a")'), ('$.a LIKE_REGEX "^\\d+\"" flag "qmsiix"'), ('$ like_regex "" flag ""'),
+  ('$ ? (@.a like_regex "a" && !(@.b like_regex "b") || "c" like_regex "c")')) v (p);
+SELECT f, jsonb_path_query_array('["abc", "ABC", "a\nc", "x\nabc", "x\na\nc", "^a.c", "^A.C", 1, null, ["abc"]]',
+  format('$[*] ? (@ like_regex "^a.c" flag "%s")', f)::jsonpath) FROM unnest('{"",i,s,m,sm,q,iq}'::text[]) f;
+SELECT j, j @@ 'lax $[*] like_regex "a"', j @@ 'strict $[*] like_regex "a"'
+FROM (VALUES ('["a", 1]'::jsonb), ('[1, "b"]'), ('["b"]'), ('["b", "a"]'), ('[]'), ('[["a"]]'), ('"a"')) v (j);
+SELECT jsonb_path_query('["Émile", "emil"]', '$[*] ? (@ like_regex "^é\\w+$" flag "i")');
+SELECT '$ ? (@ like_regex "(")'::jsonpath;
+SELECT '$ ? (@ like_regex "a" flag "g")'::jsonpath;
+SELECT '$ ? (@ like_regex "a" flag "x")'::jsonpath;
+SELECT '$ ? (@ like_regex $p)'::jsonpath;
+SELECT '$ ? (@ like_regex "a" == true)'::jsonpath;
+SELECT '$ ? ((@ > 1) like_regex "a")'::jsonpath;
