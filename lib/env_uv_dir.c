@@ -177,7 +177,7 @@ enum status machine_dir_lock(struct env *env, const char *dir, struct dir_lock *
         int len = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
         /* For people only: a full disk is no reason not to start. */
         if (ftruncate(descriptor, 0) != 0 || pwrite(descriptor, pid, (size_t)len, 0) < 0) {
-            log_warn(env->log, "env", "cannot note the process id path=%s", path);
+            log_warn(env->log, "env", "cannot write the process ID path=%s", path);
         }
         struct posix_dir_lock *lock = MEM_NEW(struct posix_dir_lock);
         lock->base.env = env;

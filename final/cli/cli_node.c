@@ -103,7 +103,8 @@ static void print_table(const Cairn__NodeSummaries *all) {
 static void print_verdict(const Cairn__NodeSummaries *all) {
     printf("%" PRIu64 " range%s", all->ranges, plural(all->ranges));
     if (all->ranges_with_silent_replica > 0)
-        printf(", %" PRIu64 " with a replica on a silent node", all->ranges_with_silent_replica);
+        printf(", %" PRIu64 " with a replica on an unreachable node",
+               all->ranges_with_silent_replica);
     if (all->ranges_without_leader > 0)
         printf(", %" PRIu64 " without a leader", all->ranges_without_leader);
     puts(all->may_be_old ? "; the system range does not answer, so this may be out of date" : "");
@@ -152,7 +153,8 @@ static enum status check_spare(struct talk *talk, const Cairn__NodeSummaries *al
     if (weak == NULL || talk->options->force) return STATUS_OK;
     if (!weak->alive)
         return error_set(&talk->error, STATUS_BUSY,
-                         "node %" PRIu64 " has replicas and is silent: bring it back or remove it "
+                         "node %" PRIu64
+                         " has replicas and is unreachable: bring it back or remove it "
                          "before another one is stopped, or use --force",
                          weak->node_id);
     return error_set(
@@ -217,11 +219,12 @@ static enum status check_progress(struct talk *talk, uint64_t node_id, enum node
     if (node->gateway && node->standing == wish) return STATUS_OK;
     if (node->standing != wish)
         return error_set(&talk->error, STATUS_INVALID,
-                         "somebody else has changed the standing of node %" PRIu64, node_id);
+                         "another command has changed the membership state of node %" PRIu64,
+                         node_id);
     if (wish == NODE_DRAINING && (node->leaders > 0 || node->leads_clock))
         return error_set(&talk->error, STATUS_BUSY, "it still leads %" PRIu64 " range%s%s",
                          node->leaders, plural(node->leaders),
-                         node->leads_clock ? " and the clock" : "");
+                         node->leads_clock ? " and the timestamp oracle" : "");
     if (all->ranges_without_leader > 0)
         return error_set(&talk->error, STATUS_BUSY, "%" PRIu64 " range%s without a leader",
                          all->ranges_without_leader,
@@ -229,7 +232,7 @@ static enum status check_progress(struct talk *talk, uint64_t node_id, enum node
     if (wish == NODE_DRAINING) return STATUS_OK;
     return error_set(&talk->error, STATUS_BUSY, "it still holds %" PRIu64 " range%s%s",
                      node->replicas, plural(node->replicas),
-                     node->holds_clock ? " and the clock" : "");
+                     node->holds_clock ? " and the timestamp oracle" : "");
 }
 
 enum status await_wish(struct talk *talk, uint64_t node_id, enum node_standing wish) {
@@ -309,7 +312,7 @@ static enum status ask_placer(struct talk *talk, struct slice *news) {
         cli_asks_deinit(&ask, 1);
         if (status == STATUS_OK || status == STATUS_BUSY) return status;
     }
-    return error_set(&talk->error, STATUS_UNAVAILABLE, "no node places replicas at the moment");
+    return error_set(&talk->error, STATUS_UNAVAILABLE, "the placer is not running at the moment");
 }
 
 /* It has to say so twice in a row: a node that has only just joined may be missing in one round. */
@@ -328,7 +331,7 @@ static enum status await_rest(struct talk *talk) {
     struct error trouble = talk->error;
     if (status != STATUS_OK) news = slice_of_string(trouble.message);
     return error_set(&talk->error, STATUS_DEADLINE,
-                     "the cluster is not at rest after %u s: %.*s; see cairn node list",
+                     "rebalancing is not complete after %u s: %.*s; see cairn node list",
                      talk->options->wait_s, (int)news.len, (const char *)news.data);
 }
 
@@ -336,7 +339,7 @@ int cli_cluster_wait(const struct cli_options *options) {
     struct talk talk;
     begin_talk(&talk, options);
     enum status status = await_rest(&talk);
-    if (status == STATUS_OK) puts("at rest: every replica answers, and nothing is left to move");
+    if (status == STATUS_OK) puts("rebalancing is complete: all replicas are available");
     return end_talk(&talk, status);
 }
 

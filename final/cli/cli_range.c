@@ -350,7 +350,7 @@ static void print_new_range(struct slice reply, const char *key) {
 /* 0 or, after saying why, the exit status. A mistyped key must not leave the work half done. */
 static int check_keys(const char *const *keys) {
     if (keys[0] == NULL) {
-        fputs("cairn: range split: at which key?\n", stderr);
+        fputs("cairn: range split needs a key\n", stderr);
         return 1;
     }
     for (size_t i = 0; keys[i] != NULL; i++) {
@@ -399,7 +399,8 @@ int cli_range_merge(const struct cli_options *options) {
         return 1;
     }
     if (right == CAIRN_TABLES_RANGE) { /* the first range is placed by rules of its own */
-        fprintf(stderr, "cairn: range %lu begins where the catalog ends, and that border stays\n",
+        fprintf(stderr,
+                "cairn: range %lu begins where the catalog ends, and that boundary is fixed\n",
                 right);
         return 1;
     }

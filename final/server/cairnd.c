@@ -140,8 +140,7 @@ static void serve(struct process *process, const struct cairnd_flags *flags) {
     struct env *env = process->env;
     env_uv_on_reload(env, on_reload, process->node);
     if (flags->node.certs_dir == NULL && !cairnd_listens_on_loopback(flags))
-        log_warn(env_log(env), "node",
-                 "serves whoever reaches it: there are no passwords and no encryption");
+        log_warn(env_log(env), "node", "insecure mode: no authentication or encryption");
     if (flags->collector.port != 0)
         process->exporter = otlp_exporter_new(env, cairn_node_metrics(process->node),
                                               &flags->collector, flags->trace_sample_rate);

@@ -379,7 +379,7 @@ static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
         if (!apply_flag(flag, optarg, flags))
             refuse("\"%s\" is not a value for --%s", optarg, flag->name);
     }
-    if (optind < argc) refuse("what is \"%s\"?", argv[optind]);
+    if (optind < argc) refuse("unexpected argument \"%s\"", argv[optind]);
 }
 
 bool cairnd_listens_on_loopback(const struct cairnd_flags *flags) {
@@ -405,9 +405,10 @@ static void check_flags(const struct cairnd_flags *flags) {
     if (flags->node.data_dir == NULL) refuse("--data is missing");
     if (secure && flags->insecure) refuse("a node takes --certs or --insecure, not both");
     if (!secure && !flags->insecure && !cairnd_listens_on_loopback(flags))
-        refuse("whoever reaches --host=%s could read and write everything; if that is meant, "
-               "add --insecure; otherwise use --certs=DIR",
-               flags->node.host);
+        refuse(
+            "any client that reaches --host=%s could read and write everything; if that is meant, "
+            "add --insecure; otherwise use --certs=DIR",
+            flags->node.host);
 }
 
 void cairnd_flags_parse(int argc, char **argv, struct cairnd_flags *flags) {

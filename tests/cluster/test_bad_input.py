@@ -437,7 +437,7 @@ def an_address_that_others_reach_asks_for_insecure():
         does_not_start(cairnd(1, 22999, data, f"--host={host}"), f"--host={host}", "add --insecure")
     assert not os.path.exists(data), "it has begun to write"
     with Cluster(1, ["--host=0.0.0.0", "--insecure"]) as cluster:
-        within(cluster[1].log_text(), "no passwords")
+        within(cluster[1].log_text(), "insecure mode")
     with Cluster(1, ["--host=localhost"]):
         pass
 

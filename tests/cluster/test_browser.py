@@ -48,7 +48,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
     with Cluster() as cluster, Browser() as browser:
         watcher = cluster[cluster.clock_leader().number % 3 + 1]  # all leaders gather at the clock's
         home = watch(browser, watcher)
-        await_text(browser, "#verdict", "Every stone is in place.")
+        await_text(browser, "#verdict", "The cluster is healthy.")
         for row in (900, 20, 100):
             equal(0, *cluster.cairn("range", "split", f"/101/1/{row}"))
             await_text(browser, "#events", f"at /101/1/{row}")
@@ -59,7 +59,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         browser.script("window.earlier = new Set(document.querySelectorAll('#events li'))")
         dying.kill()
         browser.wait("[...document.querySelectorAll('[data-kind=election]')].some((one) => !earlier.has(one))", "an election")
-        await_text(browser, "#verdict", "5 ranges and the clock are short of replicas.")
+        await_text(browser, "#verdict", "5 ranges and the timestamp oracle are under-replicated.")
         equal(["2 of 3"] * 6, each(browser, "#tiles .tile .state"))
         equal([f"Node {dying.number}"], each(browser, ".node.down h3"))
         equal([], browser.complaints(home))

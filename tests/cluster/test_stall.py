@@ -89,7 +89,7 @@ def fail_over(delay_ms):
         say(f"commits resume after {took[0]:.2f} s on a healthy node and {took[1]:.2f} s on the affected one")
         until("the node leads nothing",
               lambda: not {"-", str(victim.number)} & {row["leader"] for row in cluster.status_table(1)})
-        within(victim.log_text(), "disk stalled", "the disk is stalled: asks others to lead")
+        within(victim.log_text(), "disk stalled", "the disk is stalled: transferring leaderships")
         until("the status shows the stall", lambda: "disk stalled" in cluster.cairn("status")[1])
         within(cluster.cairn("status")[1], "no other may fail", f"the disk of node {victim.number}")
         equal(503, page(victim, "/health/storage")[0])

@@ -401,7 +401,7 @@ TEST("4", 0, a_gateway_is_removed_at_once_even_while_a_storage_node_is_down) {
     insert_rows(estate, 1);
     assert_int_equal(STATUS_OK, set_standing(estate, living, dead, NODE_LEAVING));
     assert_int_equal(STATUS_INVALID, set_standing(estate, 1, dead, NODE_ACTIVE));
-    assert_non_null(strstr(estate->answer.message, "removed for good"));
+    assert_non_null(strstr(estate->answer.message, "permanently removed"));
     assert_int_equal(STATUS_OK, set_standing(estate, 1, living, NODE_LEAVING));
     sim_cluster_restart(cluster, 3);
     await(estate, "it has ended", has_ended, living);

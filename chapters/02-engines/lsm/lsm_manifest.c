@@ -249,7 +249,7 @@ static enum status read_whole(struct env *env, const char *path, struct buf *out
     TRY(env_file_open(env, path, FILE_READ, &file, error));
     enum status status = file_size(file, &size, error);
     if (status == STATUS_OK && size > MANIFEST_MAX_BYTES)
-        status = error_set(error, STATUS_CORRUPT, "%s: larger than it can be", path);
+        status = error_set(error, STATUS_CORRUPT, "%s: the file exceeds the maximum size", path);
     if (status == STATUS_OK)
         status = file_read_at(file, 0, buf_extend(out, (size_t)size), (size_t)size, &read, error);
     if (status == STATUS_OK) out->len = read;

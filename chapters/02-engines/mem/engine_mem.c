@@ -132,7 +132,7 @@ static enum status mem_write(struct engine *base, const struct write_batch *batc
     struct engine_mem *engine = mem_of(base);
     struct slice encoded = write_batch_encoded(batch);
     if (engine->busy_percent > 0 && prng_below(&engine->prng, 100) < engine->busy_percent)
-        return error_set(error, STATUS_BUSY, "the in-memory engine plays busy");
+        return error_set(error, STATUS_BUSY, "the in-memory engine simulates a write stall");
     if (memtable_bytes(engine->table) + encoded.len > engine->memory_limit_bytes)
         return error_set(error, STATUS_BUSY, "the in-memory engine is at its limit of %zu bytes",
                          engine->memory_limit_bytes);
@@ -204,7 +204,7 @@ static enum status mem_persisted_get(struct engine *base, struct slice key, stru
                                      struct error *error) {
     struct engine_mem *engine = mem_of(base);
     if (engine->wal != NULL)
-        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log persists by it");
+        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log cannot be flushed");
     return engine->flushed_any ? get_at(engine, key, engine->flushed, out) : STATUS_NOT_FOUND;
 }
 

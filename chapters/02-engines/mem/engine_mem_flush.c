@@ -186,7 +186,7 @@ static enum status load_entry(void *arg, struct slice key, struct slice value,
                               struct error *error) {
     struct loading *loading = arg;
     if (key.len > WRITE_KEY_MAX || value.len > WRITE_VALUE_MAX)
-        return error_set(error, STATUS_CORRUPT, "%s: an entry is larger than any can be",
+        return error_set(error, STATUS_CORRUPT, "%s: an entry exceeds the maximum size",
                          loading->engine->path);
     write_batch_clear(&loading->batch);
     write_batch_put(&loading->batch, key, value);

@@ -253,7 +253,7 @@ static enum status dial(struct primary_backup_kv *kv, const char *address, struc
     char host[RPC_ADDRESS_MAX];
     uint16_t port;
     if (!address_split(address, host, &port))
-        return error_set(error, STATUS_INVALID, "\"%s\" is no HOST:PORT", address);
+        return error_set(error, STATUS_INVALID, "\"%s\" is not of the form HOST:PORT", address);
     rpc_client_free(kv->other);
     kv->other = rpc_client_new(kv->rpc, host, port, NULL);
     return STATUS_OK;

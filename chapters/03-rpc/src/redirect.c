@@ -9,7 +9,7 @@ static const char before_address[] = " at ";
 static const char behind_address[] = " leads: ask there";
 
 enum status redirect_set(struct error *error, uint64_t node_id, const char *address) {
-    if (*address == 0) return error_set(error, STATUS_NOT_LEADER, "%s", "nobody leads, or not yet");
+    if (*address == 0) return error_set(error, STATUS_NOT_LEADER, "%s", "no leader is known");
     return error_set(error, STATUS_NOT_LEADER, "node %" PRIu64 "%s%s%s", node_id, before_address,
                      address, behind_address);
 }

@@ -62,7 +62,7 @@ enum status rpc_pool_add(struct rpc_pool *pool, const char *text, struct error *
     if (find(pool, text) < pool->address_count) return STATUS_OK;
     struct pool_address address = {0};
     if (!address_split(text, address.host, &address.port))
-        return error_set(error, STATUS_INVALID, "\"%s\" is no HOST:PORT", text);
+        return error_set(error, STATUS_INVALID, "\"%s\" is not of the form HOST:PORT", text);
     if (pool->address_count == RPC_POOL_ADDRESSES_MAX)
         return error_set(error, STATUS_TOO_LARGE, "more than %d addresses", RPC_POOL_ADDRESSES_MAX);
     address.text = mem_strdup(text);

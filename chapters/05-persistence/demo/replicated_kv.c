@@ -262,7 +262,7 @@ static enum status kv_serve(void *machine, const struct group_node_parts *parts,
 static void kv_close(void *machine) {
     struct kv_machine *kv = machine;
     struct error error;
-    error_set(&error, STATUS_CANCELLED, "the node stops");
+    error_set(&error, STATUS_CANCELLED, "the node is stopping");
     while (kv->requests != NULL)
         finish(kv->requests, NULL, &error);
     mem_free(kv);

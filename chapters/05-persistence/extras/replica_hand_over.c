@@ -201,6 +201,7 @@ void replica_set_give_way(struct replica_set *set) {
     const char *trouble = state == STORAGE_DAMAGED   ? "damaged"
                           : state == STORAGE_LAGGING ? "slow"
                                                      : "full";
-    log_warn(env_log(set->env), "replica", "the disk is %s: asks others to lead groups=%" PRIu64,
+    log_warn(env_log(set->env), "replica",
+             "the disk is %s: transferring leaderships groups=%" PRIu64,
              state == STORAGE_STALLED ? "stalled" : trouble, given);
 }

@@ -94,7 +94,8 @@ void replica_follow_members(struct replica *replica) {
     if (!raft_status(replica->raft).removed) return;
     replica->fate = REPLICA_REMOVED;
     log_info(env_log(replica->set->env), "replica",
-             "no member any more group=%" PRIu64 " replica=%" PRIu64, replica->group, replica->id);
+             "this replica was removed group=%" PRIu64 " replica=%" PRIu64, replica->group,
+             replica->id);
     env_post(replica->set->env, &replica->set->removal_task);
 }
 

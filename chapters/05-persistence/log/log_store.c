@@ -432,7 +432,7 @@ static enum status replay(void *arg, uint64_t position, uint8_t type, struct sli
             error, status,
             "the data directory has format 1 (release 0.1): copy it to a new "
             "cluster with \"make migrate FROM=OLD_DIR DIR=NEW_DIR\"; see final/docs/upgrading.md");
-    return error_set(error, status, "record of type %u at log position %" PRIu64 " makes no sense",
+    return error_set(error, status, "record of type %u at log position %" PRIu64 " is invalid",
                      type, position);
 }
 

@@ -283,8 +283,8 @@ void replica_set_note_refusal(struct replica_set *set, const struct raft_message
     set->refusals++;
     if (now_ns < set->refusal_log_due_ns) return;
     log_warn(env_log(set->env), "replica",
-             "a member breaks the protocol from=%" PRIu64 " type=%s term=%" PRIu64 " index=%" PRIu64
-             " refused=%" PRIu64,
+             "protocol violation by a member from=%" PRIu64 " type=%s term=%" PRIu64
+             " index=%" PRIu64 " refused=%" PRIu64,
              message->from, raft_message_name(message->type), message->term, message->log_index,
              set->refusals);
     set->refusals = 0;

@@ -233,10 +233,10 @@ static void applied(struct replica *replica) {
 static void note_engine(struct replica_set *set, enum status status, const struct error *error) {
     bool full = status == STATUS_NO_SPACE;
     if (full && !set->engine_full) {
-        log_warn(env_log(set->env), "replica", "the engine waits for room on the disk error=\"%s\"",
+        log_warn(env_log(set->env), "replica", "disk full: applying is paused error=\"%s\"",
                  error->message);
     } else if (!full && set->engine_full) {
-        log_info(env_log(set->env), "replica", "the engine has room again");
+        log_info(env_log(set->env), "replica", "disk space is available: applying has resumed");
     }
     set->engine_full = full;
 }

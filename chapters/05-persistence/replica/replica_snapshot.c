@@ -158,7 +158,7 @@ static void chunk_done(void *arg, enum status status) {
         log_debug(env_log(env), "replica", "no snapshot now group=%" PRIu64 " to=%" PRIu64,
                   replica->group, sender->to);
     else if (status == STATUS_NOT_LEADER || status == STATUS_NOT_FOUND)
-        log_info(env_log(env), "replica", "snapshot given up group=%" PRIu64 " to=%" PRIu64 ": %s",
+        log_info(env_log(env), "replica", "snapshot aborted group=%" PRIu64 " to=%" PRIu64 ": %s",
                  replica->group, sender->to,
                  status == STATUS_NOT_LEADER ? "there has been an election meanwhile"
                                              : "that node has restarted, or lost the replica");
@@ -337,7 +337,7 @@ static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
     TRY(check_offer(replica, chunk, error));
     if (chunk->sequence == 0) TRY(receiver_start(replica, chunk, members, error));
     if (receiver->file == NULL || !is_of_transfer(receiver, chunk))
-        return error_set(error, STATUS_NOT_FOUND, "the beginning of this snapshot is not here");
+        return error_set(error, STATUS_NOT_FOUND, "the first chunk of this snapshot is missing");
     if (chunk->sequence != receiver->next_sequence)
         return error_set(error, STATUS_INVALID, "snapshot chunk %" PRIu64 " out of order",
                          chunk->sequence);
@@ -368,7 +368,7 @@ static enum status find_recipient(struct replica_set *set, const SnapshotChunk *
     *out = replica_set_find(set, chunk->group);
     if ((*out)->id == chunk->to_replica && (*out)->fate == REPLICA_MEMBER) return STATUS_OK;
     return error_set(error, (*out)->id < chunk->to_replica ? STATUS_BUSY : STATUS_NOT_FOUND,
-                     "replica %" PRIu64 " of group %" PRIu64 " is no member here",
+                     "replica %" PRIu64 " of group %" PRIu64 " is not a member here",
                      chunk->to_replica, chunk->group);
 }
 
@@ -384,7 +384,7 @@ enum status replica_set_receive_chunk(struct replica_set *set, uint64_t from, st
         (chunk->sequence == 0) != (members.count > 0))
         return error_set(error, STATUS_INVALID, "malformed snapshot chunk");
     if (chunk->from != from || from == 0)
-        return error_set(error, STATUS_INVALID, "a snapshot comes from its leader alone");
+        return error_set(error, STATUS_INVALID, "only the leader may send a snapshot");
     *next_sequence = 0;
     TRY(find_recipient(set, chunk, &members, &replica, error));
     if (chunk->index == 0) return STATUS_OK; /* only an introduction */

@@ -201,7 +201,7 @@ static void guess_leader(const struct routed *routed) {
 
 /* If it is the right one for the key, the command touches other ranges, too. */
 static void wrong_range(struct routed *routed, bool holds_key) {
-    error_set(&routed->error, STATUS_WRONG_RANGE, "range %llu does not hold all that is asked for",
+    error_set(&routed->error, STATUS_WRONG_RANGE, "range %llu does not hold all requested keys",
               (unsigned long long)routed->range);
     note_leader(routed, 0);
     guess_leader(routed);

@@ -33,7 +33,7 @@ static void describe(struct operation *operation, enum status status) {
         error_set(&operation->error, status, "%s: this node does not lead the range", name);
         break;
     case STATUS_DEADLOCK:
-        error_set(&operation->error, status, "waiting for the lock would close a cycle");
+        error_set(&operation->error, status, "waiting for the lock would cause a deadlock");
         break;
     case STATUS_UNKNOWN_OUTCOME:
         error_set(&operation->error, status,

@@ -40,7 +40,7 @@ void operation_take_ticket(struct operation *operation) {
         operation->guard.above = operation->drawn - 1;
     } else if (evaluation->ticket >= operation->drawn) {
         operation_answer(operation, error_set(&operation->error, STATUS_INVALID,
-                                              "%s: the moment to be read has not come yet",
+                                              "%s: the read timestamp is in the future",
                                               evaluation->command->name));
         return;
     }

@@ -283,7 +283,7 @@ enum status ranges_admit(void *arg, const struct group_state *state, struct erro
     if (group == RANGE_ID_CLOCK && ranges->options.clock)
         return clock_group_admit(ranges->options.clock, state, error);
     if (state->purpose.len == 0)
-        return error_set(error, STATUS_NOT_FOUND, "group %" PRIu64 " is no range", group);
+        return error_set(error, STATUS_NOT_FOUND, "group %" PRIu64 " is not a range", group);
     struct range_descriptor descriptor;
     struct held_range *range;
     struct arena arena;

@@ -249,7 +249,8 @@ static enum status take_step(struct move *move, struct error *error) {
         return error_set(error, STATUS_NOT_FOUND, "there is no range %" PRIu64, group);
     sight.status = replica_raft_status(sight.replica);
     if (sight.status.role != RAFT_LEADER)
-        return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " is not led here", group);
+        return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " is not led by this node",
+                         group);
     if (!sight.status.leader_ready || replica_changes_members(sight.replica))
         return STATUS_WOULD_BLOCK;
     sight.members = *replica_configuration(sight.replica);

@@ -23,7 +23,7 @@ static void on_erased(void *arg) {
     while (*at != range)
         at = &(*at)->next_erasing;
     *at = range->next_erasing;
-    log_info(env_log(ranges->options.env), "ranges", "a replica has gone range=%" PRIu64,
+    log_info(env_log(ranges->options.env), "ranges", "replica removed range=%" PRIu64,
              range->seen.id);
     range_free(range);
 }

@@ -24,7 +24,7 @@ enum status clock_group_admit(struct clock_group *group, const struct group_stat
 
 static void on_replica_gone(void *arg) {
     const struct clock_group *group = arg;
-    log_info(env_log(group->env), "clock", "this node's replica has gone");
+    log_info(env_log(group->env), "clock", "this node's replica was removed");
 }
 
 void clock_group_remove(struct clock_group *group) {

@@ -24,8 +24,9 @@ static enum status unpack_bound(struct slice bytes, hlc_timestamp *out, struct e
         (const Cairn__ClockBound *)rpc_unpack(&cairn__clock_bound__descriptor, bytes, &arena);
     if (message != NULL) *out = message->bound;
     arena_deinit(&arena);
-    return message != NULL ? STATUS_OK
-                           : error_set(error, STATUS_CORRUPT, "the clock's bound is malformed");
+    return message != NULL
+               ? STATUS_OK
+               : error_set(error, STATUS_CORRUPT, "the timestamp oracle's bound is malformed");
 }
 
 /* A new clock has none, and begins at 0. */
@@ -229,18 +230,18 @@ static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
     event.node = node_id;
     event.count = unpack_count(payload);
     if (node_id == 0 || options->client(options->client_arg, node_id) == NULL) {
-        refuse_call(call, STATUS_INVALID, "only members of the cluster draw tickets");
+        refuse_call(call, STATUS_INVALID, "only members of the cluster may request timestamps");
         return;
     }
     if (event.count == 0) {
-        refuse_call(call, STATUS_INVALID, "malformed request for tickets");
+        refuse_call(call, STATUS_INVALID, "malformed timestamp request");
         return;
     }
     count_request(clock, event.now_ns);
     struct rpc_call *older = take_call(clock, node_id);
     if (older != NULL) refuse_call(older, STATUS_CANCELLED, "the node has asked again");
     if (clock->caller_count == CLOCK_ASKERS_MAX) {
-        refuse_call(call, STATUS_BUSY, "too many nodes wait for tickets");
+        refuse_call(call, STATUS_BUSY, "too many nodes are waiting for timestamps");
         return;
     }
     clock->callers[clock->caller_count++] = (struct clock_caller){.node_id = node_id, .call = call};
@@ -310,7 +311,7 @@ void cluster_clock_free(struct cluster_clock *clock) {
     env_timer_stop(&clock->tick);
     draws_deinit(clock);
     for (size_t i = 0; i < clock->caller_count; i++)
-        refuse_call(clock->callers[i].call, STATUS_CANCELLED, "the node stops");
+        refuse_call(clock->callers[i].call, STATUS_CANCELLED, "the node is stopping");
     mem_free(clock);
 }
 

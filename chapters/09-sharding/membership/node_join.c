@@ -63,7 +63,7 @@ static void take_place(struct node_join *join, struct slice reply) {
     }
     if (options->wish != 0 && options->wish != state.node_id)
         log_warn(env_log(env), "cluster",
-                 "the id %" PRIu64 " is not to be had: this is node %" PRIu64, options->wish,
+                 "node ID %" PRIu64 " is not available: this is node %" PRIu64, options->wish,
                  state.node_id);
     hang_up(join);
     cluster_adopt(options->cluster, &state);

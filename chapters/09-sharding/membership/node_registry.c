@@ -327,7 +327,7 @@ static enum status change_state(struct node_row *row, enum node_standing wanted,
         return error_set(error, STATUS_INVALID, "node %" PRIu64 " is not leaving", row->node_id);
     if (wanted == NODE_LEAVING && row->gateway) wanted = NODE_REMOVED;
     if (row->standing == NODE_REMOVED && wanted != NODE_REMOVED)
-        return error_set(error, STATUS_INVALID, "node %" PRIu64 " is removed for good",
+        return error_set(error, STATUS_INVALID, "node %" PRIu64 " was permanently removed",
                          row->node_id);
     row->standing = wanted;
     return STATUS_OK;
@@ -452,7 +452,7 @@ static enum status list_declare(struct evaluation *evaluation, struct error *err
     TRY(check_first_range(evaluation, error));
     const Cairn__NodeList *list = (Cairn__NodeList *)rpc_unpack(
         &cairn__node_list__descriptor, evaluation->payload, evaluation->arena);
-    if (!list) return error_set(error, STATUS_INVALID, "malformed question for the nodes");
+    if (!list) return error_set(error, STATUS_INVALID, "malformed request for the node list");
     evaluation->needs_barrier = !list->may_be_old;
     /* The replica may be looked at only here, on the loop. */
     const struct local_range *range = &((struct held_range *)evaluation->command->context)->seen;

@@ -296,7 +296,7 @@ static void begin_inquiry(struct node_service *service, struct rpc_call *call,
         ask_registry(inquiry, NODE_LIST, READ_LIMIT_NS, on_rows);
         return;
     }
-    error_set(&error, STATUS_BUSY, "too many ask about the nodes at once: try again");
+    error_set(&error, STATUS_BUSY, "too many concurrent node requests: try again");
     rpc_reply_error(call, &error);
 }
 
@@ -316,7 +316,7 @@ static void on_set_standing(void *arg, struct rpc_call *call, struct slice paylo
                       &(struct node_row){.node_id = wish->node_id,
                                          .standing = (enum node_standing)wish->standing});
     } else {
-        error_set(&error, STATUS_INVALID, "malformed standing");
+        error_set(&error, STATUS_INVALID, "malformed membership state");
         rpc_reply_error(call, &error);
     }
     arena_deinit(&arena);
@@ -340,7 +340,7 @@ struct node_service *node_service_new(const struct placer_options *options,
 void node_service_free(struct node_service *service) {
     struct error error;
     if (!service) return;
-    error_set(&error, STATUS_UNAVAILABLE, "the node stops");
+    error_set(&error, STATUS_UNAVAILABLE, "the node is stopping");
     for (size_t i = 0; i < INQUIRIES_MAX; i++)
         if (service->inquiries[i].call) refuse(&service->inquiries[i], &error);
     mem_free(service);

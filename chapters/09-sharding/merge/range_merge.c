@@ -246,7 +246,7 @@ static enum status take_step(struct merge *merge, struct error *error) {
     const struct local_range *left = ranges_find(merge->merger->ranges, id);
     if (!left) return error_set(error, STATUS_NOT_FOUND, "there is no range %" PRIu64, id);
     if (!store_leads(left->store, NULL))
-        return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " is not led here", id);
+        return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " is not led by this node", id);
     bool is_orphan = !merge->done, has_sent_a_step = merge->answer != STATUS_WOULD_BLOCK;
     if (!is_orphan && !has_sent_a_step) {
         TRY(range_check_not_moving(left, error));
@@ -371,7 +371,7 @@ static void on_promise_call(void *ranges, struct rpc_call *call, struct slice pa
     const Cairn__RangePromise *question =
         (Cairn__RangePromise *)rpc_unpack(&cairn__range_promise__descriptor, payload, &arena);
     enum status status = question ? ranges_promise(ranges, question, &error)
-                                  : error_set(&error, STATUS_INVALID, "malformed question");
+                                  : error_set(&error, STATUS_INVALID, "malformed request");
     range_service_reply(call, status, &error);
     arena_deinit(&arena);
 }

@@ -154,8 +154,8 @@ static enum status inherit_own_state(struct evaluation *evaluation, uint64_t rig
             !slice_equal(name, SLICE_LITERAL("t")))
             status = inherit(evaluation, name, engine_iterator_value(it), error);
         if (evaluation->batch->bytes.len > RANGE_OWN_STATE_BYTES_MAX)
-            status = error_set(error, STATUS_TOO_LARGE,
-                               "range %" PRIu64 " keeps too much beside data", right);
+            status = error_set(error, STATUS_TOO_LARGE, "range %" PRIu64 " has too much metadata",
+                               right);
     }
     if (status == STATUS_OK) status = engine_iterator_status(it, error);
     engine_iterator_free(it);

@@ -178,7 +178,7 @@ static void judge(struct load_splitter *splitter, const struct local_range *rang
         return;
     }
     log_info(env_log(env), "ranges",
-             "splits a busy range range=%" PRIu64 " commands_per_s=%" PRIu64
+             "splitting a busy range range=%" PRIu64 " commands_per_s=%" PRIu64
              " left=%u%% right=%u%% across=%u%%",
              range->id, store_status(range->store).commands_per_s, load_percent(best, best->left),
              load_percent(best, best->right), load_percent(best, best->across));

@@ -455,7 +455,7 @@ static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
     struct error error;
     (void)payload;
     if (placer->asker) {
-        error_set(&error, STATUS_BUSY, "somebody else is waiting for the cluster to rest");
+        error_set(&error, STATUS_BUSY, "another cairn cluster wait is running");
         rpc_reply_error(call, &error);
         return;
     }

@@ -107,7 +107,7 @@ static enum status bear(struct log_store *log, const struct range_descriptor *ra
 static enum status check_borders(const struct slice *borders, size_t count, struct error *error) {
     for (size_t i = 0; i < count; i++) {
         if (slice_compare(i > 0 ? borders[i - 1] : SLICE_EMPTY, borders[i]) >= 0)
-            return error_set(error, STATUS_INVALID, "the borders of ranges must be in order");
+            return error_set(error, STATUS_INVALID, "range boundaries must be in ascending order");
     }
     return STATUS_OK;
 }

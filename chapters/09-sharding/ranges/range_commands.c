@@ -93,8 +93,8 @@ static enum status check_border(const struct evaluation *evaluation, struct slic
     if (key.len == 0)
         return error_set(error, STATUS_INVALID, "a range cannot begin at the empty key");
     if (key.len > RANGE_BORDER_BYTES_MAX)
-        return error_set(error, STATUS_INVALID, "a border of %zu bytes; the limit is %d", key.len,
-                         RANGE_BORDER_BYTES_MAX);
+        return error_set(error, STATUS_INVALID, "a split key of %zu bytes; the limit is %d",
+                         key.len, RANGE_BORDER_BYTES_MAX);
     const struct span *reserved = store_reserved_span(range->store, key);
     if (reserved != NULL && !slice_equal(key, reserved->start))
         return error_set(error, STATUS_INVALID, "a range cannot begin inside a reserved span");
@@ -108,7 +108,7 @@ static enum status check_border(const struct evaluation *evaluation, struct slic
 static enum status check_plausible(const struct evaluation *evaluation, uint64_t id,
                                    struct error *error) {
     if (id >= RANGE_ID_NEXT && id <= above_all_here(evaluation) + UINT32_MAX) return STATUS_OK;
-    return error_set(error, STATUS_INVALID, "the id %" PRIu64 " was never drawn", id);
+    return error_set(error, STATUS_INVALID, "the id %" PRIu64 " was never allocated", id);
 }
 
 /* Two ranges that are split at once with one id would both find it unused. So only nodes split,
@@ -168,8 +168,8 @@ static enum status copy_own_state(struct evaluation *evaluation, uint64_t from, 
     }
     enum status status = engine_iterator_status(it, error);
     if (more)
-        status = error_set(error, STATUS_TOO_LARGE, "range %" PRIu64 " keeps too much beside data",
-                           from);
+        status =
+            error_set(error, STATUS_TOO_LARGE, "range %" PRIu64 " has too much metadata", from);
     engine_iterator_free(it);
     buf_deinit(&key);
     return status;
@@ -282,7 +282,8 @@ static enum status split_evaluate(struct evaluation *evaluation, struct error *e
 static enum status new_id_declare(struct evaluation *evaluation, struct error *error) {
     uint64_t range = range_of(evaluation)->id;
     if (range != RANGE_ID_FIRST)
-        return error_set(error, STATUS_INVALID, "range %" PRIu64 " gives out no ids", range);
+        return error_set(error, STATUS_INVALID, "range %" PRIu64 " does not allocate range IDs",
+                         range);
     declaration_add(
         evaluation,
         span_point(STORE_SPACE_LOCAL, range_own_key(evaluation, range, RANGE_NEXT_ID_NAME)),

@@ -78,7 +78,7 @@ enum status range_descriptor_from_wire(const Cairn__RangeDescriptor *wire,
     struct slice start = rpc_slice(wire->start), end = rpc_slice(wire->end);
     if (wire->id == 0 || wire->n_replicas == 0 || wire->n_replicas > RAFT_MAX_VOTERS ||
         wire->phase > RANGE_FROZEN || (end.len > 0 && slice_compare(start, end) >= 0))
-        return error_set(error, STATUS_INVALID, "no range can be as this descriptor says");
+        return error_set(error, STATUS_INVALID, "invalid range descriptor");
     *out = (struct range_descriptor){.id = wire->id,
                                      .start = start,
                                      .end = end,

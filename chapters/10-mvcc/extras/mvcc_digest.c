@@ -283,7 +283,7 @@ enum status mvcc_evaluate_digest(struct evaluation *evaluation, hlc_timestamp ti
                                  struct error *error) {
     const struct mvcc_store *mvcc = evaluation->command->context;
     if (mvcc->digester == NULL)
-        return error_set(error, STATUS_TOO_LARGE, "this range only gives out rows");
+        return error_set(error, STATUS_TOO_LARGE, "this range cannot run pushed-down plans");
     struct mvcc_scan_options options = {.start = rpc_slice(request->start),
                                         .end = rpc_slice(request->end),
                                         .reverse = request->reverse,

@@ -166,7 +166,7 @@ enum status txn_conclude(struct txn *txn, Cairn__TxnOutcome outcome, hlc_timesta
     case CAIRN__TXN_OUTCOME__TXN_CROWDED:
     case CAIRN__TXN_OUTCOME__TXN_ABANDONED:
         if (key.len > 0) txn->lock_log.contended = arena_dup_slice(&txn->arena, key);
-        return error_set(error, STATUS_CONFLICT, "concurrent transactions were in the way");
+        return error_set(error, STATUS_CONFLICT, "conflict with concurrent transactions");
     case CAIRN__TXN_OUTCOME__TXN_FORGOTTEN:
         return txn_unknown_outcome(txn, error, "its record is gone");
     default:
@@ -302,7 +302,8 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
         count_outcome(txn->manager, status);
         if (status == STATUS_OK) forget_released(txn, &parts);
         if (status != STATUS_WRONG_RANGE) return status;
-        return error_set(error, STATUS_UNAVAILABLE, "its ranges are being split all the time");
+        return error_set(error, STATUS_UNAVAILABLE,
+                         "its ranges were split repeatedly during the commit");
     }
 }
 

@@ -135,7 +135,7 @@ enum status leader_decide_evaluate(struct evaluation *evaluation, struct error *
     TRY(leader_prepared_read(evaluation, part_id, &prepared, error));
     if (!is_of(&prepared, participant)) return decide_nothing(evaluation, participant, error);
     if (timestamp != 0 && (timestamp < prepared.head->ticket || timestamp >= evaluation->ticket))
-        return error_set(error, STATUS_INVALID, "DECIDE with a ticket that cannot be");
+        return error_set(error, STATUS_INVALID, "DECIDE with an invalid timestamp");
     bool commits = timestamp != 0;
     leader_carry_out(evaluation, prepared.part, timestamp);
     evaluation->refused = NULL; /* it is committed: DECIDE comes again until it is taken */

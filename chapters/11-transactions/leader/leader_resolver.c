@@ -88,7 +88,7 @@ static void answered(void *arg) {
                                            resolver->env, inquiry->commit_id);
     if (fate == TXN_FATE_FORGOTTEN) {
         log_error(env_log(resolver->env), "txn",
-                  "a prepared transaction whose outcome is forgotten begun=%" PRIu64,
+                  "the outcome of a prepared transaction is no longer recorded begun=%" PRIu64,
                   inquiry->commit_id.begin);
     } else if (fate != TXN_FATE_OPEN) { /* else it is asked about again */
         counter_add(resolver->commands->resolved, 1);

@@ -201,7 +201,7 @@ static const char *hint_of(enum status status) {
     case STATUS_DEADLOCK:
         return "The transaction might succeed if retried.";
     case STATUS_UNKNOWN_OUTCOME:
-        return "The transaction may have been committed. Look before you repeat it.";
+        return "The transaction may have been committed. Check whether it was before you retry.";
     case STATUS_DEADLINE:
         return "Another transaction holds a lock, or too many nodes are down: see cairn status.";
     default:

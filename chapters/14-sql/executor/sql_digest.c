@@ -142,8 +142,8 @@ static enum status digest_page(struct slice program, struct mvcc_feed *feed, str
         give(digest);
         status = STATUS_OK;
     } else if (status != STATUS_OK) {
-        status = error_set(error, STATUS_TOO_LARGE, "too much for the node with the rows: %.200s",
-                           failure.message);
+        status = error_set(error, STATUS_TOO_LARGE,
+                           "the pushed-down plan exceeds its limits: %.200s", failure.message);
     }
     arena_deinit(&plans);
     arena_deinit(&digest->rows);

@@ -65,7 +65,7 @@ struct sql_zones *sql_zones_read(struct env *env) {
     zones->env = env;
     zones->prefix = "";
     if (env_dir_list(env, ZONES_DIRECTORY, visit, zones, &error) != STATUS_OK)
-        log_info(env_log(env), "sql", "no time zones but UTC: %s", error.message);
+        log_info(env_log(env), "sql", "only the time zone UTC is available: %s", error.message);
     if (zones->known.count > 0)
         qsort(zones->items, zones->known.count, sizeof(*zones->items), by_name);
     zones->known.items = zones->items;

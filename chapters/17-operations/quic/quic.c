@@ -136,7 +136,7 @@ enum status quic_open(const struct quic_options *options, struct quic **out, str
 static void close_all(struct places *places) {
     while (places->count > 0) {
         struct quic_connection *connection = connection_at(places->oldest);
-        quic_connection_end(connection, STATUS_CLOSED, "the node stops");
+        quic_connection_end(connection, STATUS_CLOSED, "the node is stopping");
         quic_connection_free(connection);
     }
 }

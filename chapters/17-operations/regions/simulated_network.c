@@ -230,7 +230,7 @@ static void reload(void *arg) {
     struct error error;
     bool failed = load_rules(network, &error) != STATUS_OK;
     if (failed && !network->has_warned)
-        log_warn(env_log(network->env), "network", "keeps the previous rules: %s", error.message);
+        log_warn(env_log(network->env), "network", "keeping the previous rules: %s", error.message);
     network->has_warned = failed;
     for (struct delayed_stream *stream = network->streams; stream; stream = stream->next)
         wake(stream);

@@ -252,7 +252,7 @@ static bool serves(const struct cli_options *options, struct env *env, unsigned 
                                           5 * NS_PER_S, &failed, error);
     sql_client_close(client);
     if (status == STATUS_OK && failed)
-        status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
+        status = error_set(error, STATUS_UNAVAILABLE, "it has started, but accepts no queries yet");
     uint64_t id = 0;
     if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, &id, error);
     bool has_served = read_note(options, node, ".id") != 0;

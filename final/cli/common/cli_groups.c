@@ -113,7 +113,7 @@ void cli_groups_print_verdict(const struct cli_groups *groups) {
     }
     printf("%zu range%s: %zu without a leader, %zu with too few replicas up%s\n", ranges,
            ranges == 1 ? "" : "s", leaderless, short_handed,
-           clock && clock->leader != 0 ? "" : "; the clock has no leader");
+           clock && clock->leader != 0 ? "" : "; the timestamp oracle has no leader");
 }
 
 static void add_row(struct cli_table *table, const struct cli_group *group) {

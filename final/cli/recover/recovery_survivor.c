@@ -51,7 +51,8 @@ static enum status note_clock_bound(struct replay *replay, struct slice bytes,
                                     struct error *error) {
     const Cairn__ClockBound *message =
         (Cairn__ClockBound *)rpc_unpack(&cairn__clock_bound__descriptor, bytes, &replay->arena);
-    if (!message) return error_set(error, STATUS_CORRUPT, "the clock's bound is malformed");
+    if (!message)
+        return error_set(error, STATUS_CORRUPT, "the timestamp oracle's bound is malformed");
     note_timestamp(replay->survivor, RANGE_ID_CLOCK, message->bound);
     return STATUS_OK;
 }

@@ -78,7 +78,7 @@ static void add_region(struct cli_table *table, const char *name, const struct r
     cli_table_printf(table, "%zu of %zu", region->up, region->count);
     cli_table_printf(table, "%" PRIu64, region->replicas);
     cli_table_printf(table, "%" PRIu64 "%s", region->leaders,
-                     region->leads_clock ? " and the clock" : "");
+                     region->leads_clock ? " and the timestamp oracle" : "");
     cli_table_printf(table, "%s", region_need(region, replicas_are_down));
     table->rows++;
 }

@@ -179,7 +179,7 @@ static void lose_connection(struct prompt *prompt, const struct error *error) {
             prompt->quit ? "the rest of the script is not run"
                          : "the next statement connects again");
     fputs("cairn: the session's settings and its open transaction are gone; if it was about to "
-          "commit, look whether it has\n",
+          "commit, check whether it did\n",
           stderr);
     sql_client_close(prompt->client);
     prompt->client = NULL;
@@ -365,7 +365,8 @@ int cli_sql(const struct cli_options *options) {
             using_history();
             stifle_history(HISTORY_LINES);
             read_history(history);
-            printf("Cairn on %s:%u. \\? helps, \\q quits.\n", options->host, options->port);
+            printf("Cairn on %s:%u. Type \\? for help, \\q to quit.\n", options->host,
+                   options->port);
         }
         prompt_loop(&prompt);
         if (terminal) {

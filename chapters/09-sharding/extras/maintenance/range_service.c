@@ -29,7 +29,7 @@ static void on_list(void *arg, struct rpc_call *call, struct slice payload) {
     if (wish) {
         rpc_reply_message(call, &range_reports_make(arg, wish, &arena)->base);
     } else {
-        error_set(&error, STATUS_INVALID, "malformed question");
+        error_set(&error, STATUS_INVALID, "malformed request");
         rpc_reply_error(call, &error);
     }
     arena_deinit(&arena);

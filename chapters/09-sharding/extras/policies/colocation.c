@@ -87,7 +87,8 @@ static void look(void *arg) {
     size_t moves = elsewhere && settled && allowed ? give_some_away(colocation, now_ns) : 0;
     if (moves > 0)
         log_info(env_log(colocation->env), "colocation",
-                 "gives leaderships to the clock's leader heir=%" PRIu64 " groups=%zu",
+                 "transferring leaderships to the timestamp oracle's node heir=%" PRIu64
+                 " groups=%zu",
                  colocation->home, moves);
     env_timer_start(colocation->env, &colocation->timer,
                     env_next_period_ns(colocation->env, LOOK_INTERVAL_NS));

@@ -95,7 +95,7 @@ static void transfer_all(struct partial_partition *watch) {
         count += transfer_away(watch, ranges_at(watch->ranges, i)->replica);
     if (count == 0) return;
     log_warn(env_log(watch->env), "partition",
-             "cannot reach a node that others reach: asks others to lead peer=%" PRIu64
+             "cannot reach a node that others reach: transferring leaderships peer=%" PRIu64
              " groups=%zu",
              watch->node_id, count);
     watch->not_before_ns = env_deadline_ns(watch->env, watch->pause_ns);

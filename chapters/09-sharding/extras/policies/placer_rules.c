@@ -163,7 +163,7 @@ static void cut_next(struct placer_rules *rules) {
     if (rules->cuts_begun == rules->cut_count) {
         rules->cut.done = NULL;
         if (rules->cuts_made == 0) return;
-        log_info(env_log(env), "placer", "has cut borders that tables need borders=%zu",
+        log_info(env_log(env), "placer", "split ranges for table options borders=%zu",
                  rules->cuts_made);
         rules->version++;
         return;

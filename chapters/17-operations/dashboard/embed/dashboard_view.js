@@ -165,7 +165,7 @@ const view = (() => {
     const ids = members.map(({ id }) => id), up = members.filter(({ answered }) => answered).length;
     const leads = sum(members, (node) => node.columns.leader.length);
     const badges = [
-      ranges.some(({ clock, leader }) => clock && ids.includes(leader)) && "leads the clock",
+      ranges.some(({ clock, leader }) => clock && ids.includes(leader)) && "leads the timestamp oracle",
       members.every(({ standing }) => standing !== "active") && (leads ? "evacuating" : "evacuated"),
       isNeeded(ids, ranges) && "needed for quorum",
     ];

@@ -10,7 +10,7 @@
 
   // What is on the page stays, but must not pass for the present.
   function showSilence(reason) {
-    const age = shownAt ? ` This is how things stood at ${words.clock(shownAt)}.` : "";
+    const age = shownAt ? ` Last updated at ${words.clock(shownAt)}.` : "";
     document.title = "No answer · Cairn";
     view.showLink("lost", "Trying again…", reason + age);
   }
@@ -20,7 +20,7 @@
     try {
       const answer = await fetch("cluster.json", { signal: AbortSignal.timeout(PATIENCE_MS) });
       const body = await answer.json();
-      return answer.ok ? { cluster: body } : { trouble: `This node cannot tell: ${body.trouble}.` };
+      return answer.ok ? { cluster: body } : { trouble: `Cluster status is unavailable: ${body.trouble}.` };
     } catch {
       return { trouble: `The node at ${location.host} is not answering. Any other node has this page too.` };
     }
@@ -53,7 +53,7 @@
     paused = !paused;
     byId("pause").setAttribute("aria-pressed", paused);
     if (paused) view.showLink("paused", shownAt ? `As of ${words.clock(shownAt)}` : "Paused");
-    else view.showLink("waiting", "Asking the node…");
+    else view.showLink("waiting", "Connecting…");
   });
   watch();
 })();

@@ -37,7 +37,7 @@ const words = {
 
   // ---- ranges ----
 
-  name: (range) => (range.clock ? "The clock" : `Range ${range.id}`),
+  name: (range) => (range.clock ? "The timestamp oracle" : `Range ${range.id}`),
   from: (range) => (range.clock ? "issues timestamps," : range.from || "first key"),
   to: (range) => (range.clock ? "holds no keys" : range.to || "last key"),
   span: (range) => `${words.from(range)} ${range.clock ? "" : "to "}${words.to(range)}`,
@@ -73,8 +73,8 @@ const words = {
     const ranges = (mood, state, one, many) => {
       const found = cluster.ranges.filter((range) => range.state === state);
       const others = found.filter((range) => !range.clock).length;
-      const subject = others === 0 ? "The clock"
-                    : words.count(others, "range") + (others < found.length ? " and the clock" : "");
+      const subject = others === 0 ? "The timestamp oracle"
+                    : words.count(others, "range") + (others < found.length ? " and the timestamp oracle" : "");
       if (found.length > 0) said.push([mood, `${subject} ${found.length === 1 ? one : many}.`]);
     };
     const nodes = (mood, applies, what) => {
@@ -83,21 +83,21 @@ const words = {
                     : ids.length > 1 ? `Nodes ${words.list(ids)} are` : `Node ${ids[0]} is`;
       if (ids.length > 0) said.push([mood, `${subject} ${what}.`]);
     };
-    if (cluster.gaps > 0) said.push(["bad", "Some keys are on no node that answers."]);
+    if (cluster.gaps > 0) said.push(["bad", "Some keys are unavailable."]);
     ranges("bad", "leaderless", "has no leader", "have no leader");
-    ranges("poor", "under_replicated", "is short of replicas", "are short of replicas");
+    ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
     nodes("poor", (node) => !node.answered, "not answering");
     nodes("poor", (node) => node.storage === "damaged", "damaged");
     nodes("poor", (node) => node.storage === "disk full", "out of disk space");
     nodes("poor", (node) => node.storage === "low on disk", "low on disk space");
     for (const warning of new Set(cluster.nodes.flatMap((node) => node.warnings ?? [])))
       said.push(["poor", `${warning[0].toUpperCase()}${warning.slice(1)}.`]);
-    ranges("busy", "moving", "is on the move", "are on the move");
+    ranges("busy", "moving", "is being moved", "are being moved");
     nodes("busy", (node) => node.standing === "draining", "draining");
     nodes("busy", (node) => node.standing === "leaving", "leaving");
     const isSafe = cluster.gaps === 0 &&
                    cluster.ranges.every(({ state, leader }) => leader && state !== "under_replicated");
-    if (said.length === 0) said.push(["well", "Every stone is in place."]);
+    if (said.length === 0) said.push(["well", "The cluster is healthy."]);
     if (isSafe) said.push(["well", "Every range has a leader and all its replicas."]);
     const [[mood, headline], ...rest] = said;
     return { mood, headline, remarks: rest.map(([, sentence]) => sentence).join(" ") };
@@ -107,7 +107,7 @@ const words = {
 
   // [the sign in the margin, the sentence]
   event({ kind, range: id, clock, node, other, text }) {
-    const range = clock ? "the clock" : `range ${id}`, Range = words.name({ id, clock });
+    const range = clock ? "the timestamp oracle" : `range ${id}`, Range = words.name({ id, clock });
     switch (kind) {
       case "election":
         return ["★", `Node ${node} now leads ${range}` +
