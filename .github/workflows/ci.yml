@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 3 * * 0' # the full run, every Sunday
 
 permissions:
   contents: read
@@ -11,7 +13,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
     container:
       image: debian:bookworm
       # The tests mount small file systems, create network namespaces and run gdb.
@@ -25,7 +27,7 @@ jobs:
       - name: Build, test and check
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+          .ci/run ${{ github.event_name == 'schedule' && 'full' || '' }}
 
   # What a learner types, on the systems that learners have.
   learner:

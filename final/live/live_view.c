@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "json_string.h"
 #include "live_internal.h"
 
 enum { GROUPS_MAX = 16 }; /* more are not shown */
@@ -199,28 +200,20 @@ static const char *part_in(const struct live *live, const struct group *group, u
     return awaits_decision(group) ? "prepared" : "leader";
 }
 
-/* Keys may have quotes in them; cli_key_print leaves no control characters. */
-static void append_span(const struct range_descriptor *range, struct buf *out) {
-    struct buf text = BUF_INIT;
-    live_print_span(range, &text);
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == '"' || text.data[i] == '\\') buf_append_byte(out, '\\');
-        buf_append_byte(out, text.data[i]);
-    }
-    buf_deinit(&text);
-}
-
 static void append_group_row(const struct live *live, const struct group *group, struct buf *out) {
     buf_append_string(out, "[\"");
     print_name(group, out);
-    buf_append_string(out, "\",\"");
+    buf_append_string(out, "\",");
+    struct buf span = BUF_INIT;
     if (group->id == CAIRN_SYSTEM_RANGE)
-        buf_append_string(out, "the catalog");
+        buf_append_string(&span, "the catalog");
     else if (group->range)
-        append_span(group->range->descriptor, out);
+        live_print_span(group->range->descriptor, &span);
+    json_string_append(out, buf_slice(&span));
+    buf_deinit(&span);
     for (uint64_t id = 1; id <= live->node_count; id++)
-        buf_printf(out, "\",\"%s", part_in(live, group, id));
-    buf_append_string(out, "\"],");
+        buf_printf(out, ",\"%s\"", part_in(live, group, id));
+    buf_append_string(out, "],");
 }
 
 static void append_gossip_row(const struct live *live, uint64_t other, struct buf *out) {

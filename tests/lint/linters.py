@@ -1,12 +1,11 @@
 """Runs clang-tidy, flake8 and mypy on the files that tests/lint/exempt does not list.
 
 The list names the files that predate these linters. It is a plain file, so it also works in a shallow clone or an
-unpacked archive. A listed file that is moved keeps its exemption as long as it keeps its name.
+unpacked archive.
 """
 import os
 import re
 import subprocess
-from difflib import SequenceMatcher
 
 EXEMPT = "tests/lint/exempt"
 ROOTS = ("chapters", "diagrams", "exercises", "final", "lib", "tests")
@@ -35,13 +34,7 @@ def new_files() -> list[str]:
     """The C and Python files that are not exempt."""
     with open(EXEMPT, encoding="utf-8") as file:
         listed = {line.strip() for line in file if not line.startswith("#")}
-    present = source_files()
-    new = present - listed
-    for moved in sorted(listed - present):
-        candidates = [path for path in sorted(new) if os.path.basename(path) == os.path.basename(moved)]
-        if candidates:
-            new.remove(max(candidates, key=lambda path: SequenceMatcher(a=moved, b=path).ratio()))
-    return sorted(new)
+    return sorted(source_files() - listed)
 
 
 def findings(*command: str) -> str:

@@ -4,6 +4,7 @@
 
 #include "cli_key.h"
 #include "harness.h"
+#include "json_string.h"
 #include "sitting.h"
 
 enum { ENTRIES_SHOWN = 6, CLIENT_MACHINE = NODES + 1 };
@@ -69,12 +70,12 @@ uint64_t film_range_of(const struct sitting *sitting, int row) {
 }
 
 static void put_text(FILE *film, const char *name, const char *text) {
-    fprintf(film, "\"%s\":\"", name);
-    for (; *text; text++) {
-        if (*text == '"' || *text == '\\') fputc('\\', film);
-        fputc(*text >= ' ' && *text <= '~' ? *text : ' ', film);
-    }
-    fputs("\",", film);
+    struct buf quoted = BUF_INIT;
+    json_string_append(&quoted, slice_of_string(text));
+    for (size_t i = 0; i < quoted.len; i++)
+        if (quoted.data[i] > '~') quoted.data[i] = ' '; /* keys need not be UTF-8 */
+    fprintf(film, "\"%s\":%.*s,", name, (int)quoted.len, (const char *)quoted.data);
+    buf_deinit(&quoted);
 }
 
 static void put_node(const struct sitting *sitting, uint64_t machine, uint64_t group) {

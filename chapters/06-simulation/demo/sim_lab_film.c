@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "json_string.h"
 #include "sim_lab_internal.h"
 
 /* Of a log only so many entries are shown: the last ones, and all that are not committed. */
@@ -13,12 +14,8 @@ enum { ENTRIES_SHOWN = 12 };
 uint64_t lab_client_lane(const struct sim_lab *lab) { return lab->node_count + 1; }
 
 static void write_text(struct buf *film, const char *name, struct slice text) {
-    buf_printf(film, "\"%s\":\"", name);
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == '"' || text.data[i] == '\\') buf_append_byte(film, '\\');
-        buf_append_byte(film, text.data[i]);
-    }
-    buf_append_byte(film, '"');
+    buf_printf(film, "\"%s\":", name);
+    json_string_append(film, text);
 }
 
 static void write_log(const struct raft *raft, const struct raft_status *status, struct buf *film) {

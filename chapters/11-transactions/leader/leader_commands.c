@@ -64,6 +64,15 @@ static bool reserves_too_late(struct evaluation *evaluation, const Cairn__TxnLoc
     return false;
 }
 
+/* Fails if a table has changed, or if the transaction's snapshot has been collected. */
+static enum status check_readable(struct evaluation *evaluation, Cairn__KvFence *const *fences,
+                                  size_t fence_count, hlc_timestamp snapshot, struct error *error) {
+    const struct leader_commands *commands = evaluation->command->context;
+    TRY(mvcc_fences_check(evaluation, commands->mvcc, fences, fence_count, evaluation->ticket,
+                          error));
+    return mvcc_check_moment(evaluation, commands->mvcc, snapshot, error);
+}
+
 static enum status lock_get_declare(struct evaluation *evaluation, struct error *error) {
     TRY(leader_decode(evaluation, &cairn__txn_lock_get__descriptor, error));
     const Cairn__TxnLockGet *request = evaluation->decoded;
@@ -81,9 +90,8 @@ static enum status lock_get_evaluate(struct evaluation *evaluation, struct error
     const Cairn__TxnLockGet *request = evaluation->decoded;
     struct txn_id txn = leader_txn_id(request->id);
     const struct leader_commands *commands = evaluation->command->context;
-    TRY(mvcc_fences_check(evaluation, commands->mvcc, request->get->fences, request->get->n_fences,
-                          evaluation->ticket, error));
-    TRY(mvcc_check_moment(evaluation, commands->mvcc, request->get->read_timestamp, error));
+    TRY(check_readable(evaluation, request->get->fences, request->get->n_fences,
+                       request->get->read_timestamp, error));
     Cairn__KvGetReply reply;
     TRY(mvcc_evaluate_get_for_update(evaluation, commands->mvcc, request->get, &reply, error));
     if (!leader_lock_keys(evaluation, request, &reply)) return STATUS_OK; /* again when granted */
@@ -142,9 +150,7 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
     Cairn__TxnLockFreeReply reply = CAIRN__TXN_LOCK_FREE_REPLY__INIT;
     Cairn__KvGetReply got;
     struct lock_request lock = leader_lock_request(request->id, request->options);
-    TRY(mvcc_fences_check(evaluation, commands->mvcc, get.fences, get.n_fences, evaluation->ticket,
-                          error));
-    TRY(mvcc_check_moment(evaluation, commands->mvcc, get.read_timestamp, error));
+    TRY(check_readable(evaluation, get.fences, get.n_fences, get.read_timestamp, error));
     /* Without options no lock can be given back, so all keys are checked beforehand. */
     if (!request->options && any_key_was_overtaken(evaluation, &get) &&
         evaluation_redate(evaluation))
@@ -184,9 +190,8 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
     struct txn_id txn = leader_txn_id(request->id);
     Cairn__KvScanReply reply;
     const struct leader_commands *commands = evaluation->command->context;
-    TRY(mvcc_fences_check(evaluation, commands->mvcc, request->scan->fences,
-                          request->scan->n_fences, evaluation->ticket, error));
-    TRY(mvcc_check_moment(evaluation, commands->mvcc, request->scan->read_timestamp, error));
+    TRY(check_readable(evaluation, request->scan->fences, request->scan->n_fences,
+                       request->scan->read_timestamp, error));
     if (any_span_was_overtaken(evaluation, *request->scan) && evaluation_redate(evaluation))
         return STATUS_OK;
     TRY(mvcc_evaluate_skip_scan(evaluation, commands->mvcc, request->scan, &reply, error));

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "fault_tolerance.h"
+#include "json_string.h"
 #include "mem.h"
 #include "range_report.h"
 
@@ -13,22 +14,9 @@ enum { PART_RANGES = 256, PART_KEY_BYTES = 16 * 1024 };
 
 /* ---- values --------------------------------------------------------------------------------- */
 
-/* `text` is valid UTF-8. */
-static void put_quoted(struct buf *out, struct slice text) {
-    buf_append_byte(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == '"' || text.data[i] == '\\') buf_append_byte(out, '\\');
-        if (text.data[i] < ' ')
-            buf_printf(out, "\\u%04x", text.data[i]);
-        else
-            buf_append_byte(out, text.data[i]);
-    }
-    buf_append_byte(out, '"');
-}
-
 static void put_text(struct buf *out, const char *name, struct slice text) {
     buf_printf(out, ",\"%s\":", name);
-    put_quoted(out, text);
+    json_string_append(out, text);
 }
 
 static void put_string(struct buf *out, const char *name, const char *text) {
@@ -80,7 +68,7 @@ static void put_node(struct buf *out, const struct cluster_picture *picture,
     if (node->storage != STORAGE_OK) put_string(out, "storage", storage_state_name(node->storage));
     for (size_t i = 0; i < node->warning_count; i++) {
         buf_append_string(out, i == 0 ? ",\"warnings\":[" : ",");
-        put_quoted(out, slice_of_string(node->warnings[i]));
+        json_string_append(out, slice_of_string(node->warnings[i]));
     }
     if (node->warning_count > 0) buf_append_byte(out, ']');
     put_string(out, "standing", node_standing_name(node->standing));
