@@ -98,7 +98,7 @@ static enum status btree_engine_persisted_get(struct engine *base, struct slice 
                                               struct buf *out, struct error *error) {
     struct engine_btree *engine = btree_of(base);
     if (engine->wal != NULL)
-        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log cannot be flushed");
+        return error_set(error, STATUS_UNSUPPORTED, "not supported by an engine with its own log");
     struct btree_tree tree = btree_of_view(engine->pager, engine->pager->durable);
     return btree_get(&tree, key, out, error);
 }

@@ -102,7 +102,7 @@ static enum status lsm_persisted_get(struct engine *base, struct slice key, stru
     struct engine_lsm *engine = lsm_of(base);
     struct block_access access = lsm_access(engine->cache, NULL, 0);
     if (engine->wal != NULL)
-        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log cannot be flushed");
+        return error_set(error, STATUS_UNSUPPORTED, "not supported by an engine with its own log");
     return lsm_view_get(engine->view, &access, key, UINT64_MAX, true, out, error);
 }
 

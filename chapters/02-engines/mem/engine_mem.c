@@ -204,7 +204,7 @@ static enum status mem_persisted_get(struct engine *base, struct slice key, stru
                                      struct error *error) {
     struct engine_mem *engine = mem_of(base);
     if (engine->wal != NULL)
-        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log cannot be flushed");
+        return error_set(error, STATUS_UNSUPPORTED, "not supported by an engine with its own log");
     return engine->flushed_any ? get_at(engine, key, engine->flushed, out) : STATUS_NOT_FOUND;
 }
 

@@ -218,7 +218,7 @@ static enum status db_persisted_get(struct engine *base, struct slice key, struc
                                     struct error *error) {
     struct engine_rocksdb *engine = rocksdb_of(base);
     if (engine->own_log)
-        return error_set(error, STATUS_UNSUPPORTED, "an engine with its own log cannot be flushed");
+        return error_set(error, STATUS_UNSUPPORTED, "not supported by an engine with its own log");
     return get_from(engine, NULL, TIER_PERSISTED, key, out, error);
 }
 
