@@ -145,7 +145,6 @@ static enum status lock_free_keys(struct evaluation *evaluation, const Cairn__Tx
 static enum status lock_free_evaluate(struct evaluation *evaluation, struct error *error) {
     const Cairn__TxnLockFree *request = evaluation->decoded;
     struct txn_id txn = leader_txn_id(request->id);
-    const struct leader_commands *commands = evaluation->command->context;
     Cairn__KvGet get = *request->get;
     Cairn__TxnLockFreeReply reply = CAIRN__TXN_LOCK_FREE_REPLY__INIT;
     Cairn__KvGetReply got;
