@@ -38,7 +38,8 @@ def build(challenge: Challenge, options: Options) -> Path:
         with contextlib.redirect_stderr(io.StringIO()):  # an edit may leave a variable unused
             return build_program(folder, "grader")
     if source in ("reference", "solution"):
-        return build_program(write_sources(copy, solved([challenge.name] * (source == "solution"))), "grader")
+        solutions = [challenge.name] if source == "solution" else []
+        return build_program(write_sources(copy, solved(solutions)), "grader")
     return build_program(Path(source).expanduser(), "grader")
 
 
@@ -126,8 +127,8 @@ def describe_outcome(grading: Grading, figure: float | None) -> str:
     challenge = grading.challenge
     if not grading.all_passed():
         failed = ", ".join(result["name"] for result in grading.results if not result["passed"])
-        return (f"NOT PASSED: {failed} failed" + ", so the figure does not count" * (figure is not None) +
-                f".\nCommon mistakes: {challenge.folder}/mistakes.md")
+        consequence = "" if figure is None else ", so the figure does not count"
+        return f"NOT PASSED: {failed} failed{consequence}.\nCommon mistakes: {challenge.folder}/mistakes.md"
     if "TEST" in grading.options or figure is None:
         return "This test passed. A figure counts only in a run of all tests."
     met = challenge.targets_met(figure)

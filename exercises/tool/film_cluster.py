@@ -75,23 +75,23 @@ class Replay:
     def row(self, event: Event, client_lane: int) -> Row:
         row: Row = {"kind": event.kind, "node": min(event.node, client_lane), "at_ns": event.us * 1000,
                     "number": event.number, "stack": self.code(event.stack), "fate": fate_of(event),
-                    "summary": f"{event.repeats} times" * (event.repeats > 1)}
+                    "summary": f"{event.repeats} times" if event.repeats > 1 else ""}
         handler = event
         if event.kind == "message":
             is_text = event.is_request or event.is_reply
             outcome = f"arrives after {duration(event.delay_us)}" if event.has_arrived else f"is {row['fate']}"
             row.update(to=min(event.peer, client_lane), word=event.word or event.text or content_of(event),
-                       detail=event.text * bool(event.word), lost=event.fate == "lost",
+                       detail=event.text if event.word else "", lost=event.fate == "lost",
                        held=event.fate in ("held", "on its way"),
                        own=event.stack.index(event.label[0]) if event.label else 0,
                        says=f"{name_of(event.node)} sends {content_of(event)} to {name_of(event.peer)}; it {outcome}",
                        bytes="" if is_text else f"{event.length} bytes: {event.data[:BYTES_SHOWN].hex(' ')}" +
-                       " …" * (event.length > BYTES_SHOWN))
+                       (" …" if event.length > BYTES_SHOWN else ""))
             handler = event.receipt or event
-            row.update(handled=handler.number * (handler is not event))
+            row.update(handled=event.receipt.number if event.receipt else 0)
         elif event.kind == "timer":
-            row.update(word=f"timer {event.word}".strip(), says=f"a timer of node {event.node} fires" +
-                       f" after {duration(event.delay_us)}" * (event.delay_us > 0))
+            delay = f" after {duration(event.delay_us)}" if event.delay_us > 0 else ""
+            row.update(word=f"timer {event.word}".strip(), says=f"a timer of node {event.node} fires{delay}")
         elif event.kind == "apply":
             row.update(word=f"applies {event.entry}", detail=event.text, says=describe(event))
         elif event.kind == "boot":
@@ -142,14 +142,16 @@ def find_rounds(events: list[Event]) -> dict[Event, Event]:
 
 
 def counted(count: int, noun: str) -> str:
-    return f"{count} {noun}{'s' * (count != 1)}"
+    return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
 def fold_round(rows: list[Row]) -> Row:
     messages = [row for row in rows if row["kind"] == "message"] or rows
     syncs = sum(row.get("syncs", False) for row in rows)
     faults = collections.Counter(row["fate"] for row in messages if row.get("lost") or row.get("held"))
-    parts = [counted(len(messages), "message"), *[counted(syncs, "sync")] * (syncs > 0)]
+    parts = [counted(len(messages), "message")]
+    if syncs:
+        parts.append(counted(syncs, "sync"))
     words = ", ".join(dict.fromkeys(row["word"] for row in messages))
     return {"kind": "round", "node": messages[0]["node"], "at_ns": rows[0]["at_ns"], "nodes": rows[-1]["nodes"],
             "word": messages[0]["word"], "detail": messages[0].get("detail", ""), "inside": rows,

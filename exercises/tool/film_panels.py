@@ -70,7 +70,7 @@ def describe_links(node: int, cut: Links) -> Iterator[str]:
     for words, others in (("no link to", outgoing & incoming), ("cannot send to", outgoing - incoming),
                           ("cannot hear", incoming - outgoing)):
         if others:
-            yield f"{words} node{'s' * (len(others) > 1)} {', '.join(map(str, sorted(others)))}"
+            yield f"{words} node{'s' if len(others) > 1 else ''} {', '.join(map(str, sorted(others)))}"
 
 
 def describe_change(node: int, old: tuple[str, ...], new: tuple[str, ...]) -> tuple[str, str]:
@@ -81,7 +81,7 @@ def describe_change(node: int, old: tuple[str, ...], new: tuple[str, ...]) -> tu
     if role == "candidate" and old[:2] != new[:2]:
         return f"starts an election in term {term}", f"election t{term}"
     if vote != "0" and old[1:] != new[1:]:
-        return (f"{'becomes a follower and ' * (old[0] != role)}votes for "
+        return (f"{'becomes a follower and ' if old[0] != role else ''}votes for "
                 f"{'itself' if vote == str(node) else f'node {vote}'} in term {term}", f"votes for {vote}")
     if old[1] == term and old[2] != vote:
         return f"is a {role} and has forgotten its vote in term {term}", "forgets vote"

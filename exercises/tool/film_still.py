@@ -64,16 +64,17 @@ def draw_row(row: Row, places: dict[int, float], y: float) -> tuple[str, int]:
         return band(y, row["says"], {"end": "end bold", "fault": "bad box"}.get(row["kind"], "box"))
     x, fate = places[row["node"]], row.get("fate", "")
     detail = f' "{textwrap.shorten(row["detail"], 26, placeholder="…")}"' if row.get("detail") else ""
-    text = f"{row['word']}{detail}" + f": {fate}" * bool(fate)
+    text = f"{row['word']}{detail}" + (f": {fate}" if fate else "")
     text += f" ({row['summary']})" if row.get("summary") and row["kind"] != "round" else ""
     if row["kind"] == "message":
-        return (label((x + places[row["to"]]) / 2, y + 2, text, "bold" + " bad" * bool(fate)) +
+        return (label((x + places[row["to"]]) / 2, y + 2, text, "bold bad" if fate else "bold") +
                 arrow(x, places[row["to"]], y + 24, row), 33)
     if row["kind"] == "round":
         ends = [x - 14, x + 14, *(places[each["to"]] for each in row["inside"] if each.get("to") in places)]
         return (label(x, y + 2, f"round: {text}", "") + f'<rect class="bar" x="{min(ends):.0f}" y="{y + 21}" '
                 f'width="{max(ends) - min(ends):.0f}" height="7" rx="3"/>', 33)
-    classes = "role bold" if row["kind"] == "role" else "box" + " bad" * bool(fate)
+    box = "box bad" if fate else "box"
+    classes = "role bold" if row["kind"] == "role" else box
     markup = label(x, y + 4, text, classes, 0 if row["kind"] == "disk" else 8)
     if states := row.get("sectors"):
         cached = ["data"] * len(states)

@@ -117,7 +117,7 @@ def show_checkpoint(options: Options, step: Step, checkpoint: Checkpoint, seed: 
     print(textwrap.fill(f"Checkpoint, not graded: {checkpoint.text}", 110), end="\n\n")
     for event in logged[:LOG_LINES_SHOWN]:
         print(f"{event.ms / 1000:8.3f} s  {event.text}")
-    print(f"{'...' * (len(logged) > LOG_LINES_SHOWN)}\ntrace: {trace}")
+    print(f"{'...' if len(logged) > LOG_LINES_SHOWN else ''}\ntrace: {trace}")
     if failure and not any(event.kind == "failed" for event in events):
         print(failure.message)  # the program crashed or hung
     print(describe_next(step.stage, {}, after=step.number))

@@ -321,8 +321,10 @@ class Run:
             arrival_us = message.us + message.delay_us
             if message.has_arrived:
                 is_watched = any(first <= arrival_us < last - 5 * SHORT_US for first, last in self.windows)
-                is_unread = is_watched and not message.receipt and not message.is_reply
-                message.fate = "unread" if is_unread else "late" * (message.delay_us > SHORT_US)
+                if is_watched and not message.receipt and not message.is_reply:
+                    message.fate = "unread"
+                elif message.delay_us > SHORT_US:
+                    message.fate = "late"
             elif message.flow // 2 in self.closed or any(
                     off_until.get(node, -1) >= message.line for node in (message.node, message.peer)):
                 message.fate = "lost"

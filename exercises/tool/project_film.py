@@ -129,7 +129,7 @@ def choose_request(subject: Subject) -> Exchange:
         found = matching_requests(subject.trace, text)
     if not found:
         raise Trouble(f'No client sends a request that contains "{text}" in {", ".join(each.name for each in counts)}' +
-                      " from that time on" * ("TIME" in subject.options) + ".")
+                      (" from that time on." if "TIME" in subject.options else "."))
     return typical(subject.trace, found)
 
 
@@ -161,7 +161,7 @@ def follow_request(subject: Subject) -> str:
     # The terminal has room for only what the reply waited for; the film also has the rest.
     lines = list(listing([each for each in caused if (each in needed or not needed) and
                           each.operation != "write"], replay.sources, with_delays=True))
-    print("\n".join(lines[:LINES_SHOWN] + ["..."] * (len(lines) > LINES_SHOWN)))
+    print("\n".join(lines if len(lines) <= LINES_SHOWN else [*lines[:LINES_SHOWN], "..."]))
     faults = {at: line.text for at, line in enumerate(trace[:exchange.ended])
               if at > exchange.sent and line.kind in FAULTS}
     selection = Selection({exchange.sent: "", **faults}, set(caused), needed=needed or set(caused))

@@ -12,6 +12,9 @@ from project_events import CLIENT_IDS, Event
 from project_record import Frame, Frames
 
 PROTOCOL_WORDS = "ONCE GET PUT DEL ADD OK VALUE NONE BEGIN COMMIT CREATE INSERT UPDATE SELECT"
+COMMENT = re.compile(r"/\*.*?\*/|//[^\n]*", re.S)
+STRING_LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"')
+DEFINITION = re.compile(r"^(\w[^(\n;]*?)\b(\w+)\(([^;{}]*)\)\s*\{", re.M)  # result type, name, parameters
 CARRIED_TYPE = re.compile(r"buf\b|slice|message|msg|packet|frame|enum |char \*|uint8_t \*|const void \*")
 NOT_A_DECISION = re.compile(r"[{}]*|break;|default:|case .*:|"
                             r"(static |enum |void |bool |const |struct |u?int\w* |unsigned |size_t )[\w *]*\(.*[,{}]")
@@ -23,24 +26,39 @@ POSTGRES_TYPES = {"R": "Authentication", "S": "ParameterStatus", "K": "BackendKe
 TEXT_MAX, STATEMENT_LINES_MAX = 60, 3
 
 
+def message_constants(code: str) -> set[str]:
+    """The constants that may be types of messages: all but sizes and times."""
+    definitions = re.findall(r"\benum\b[^{;()]*\{(.*?)\}", code, re.S) + re.findall(r"#define \w+", code)
+    names = re.findall(r"\b[A-Z][A-Z0-9_]{2,}\b", " ".join(definitions))
+    return {name for name in names if not re.search(r"MAX|MIN|BYTES|SIZE|LEN|COUNT|_[NMU]?S$", name)}
+
+
+def vocabulary_of(code: str) -> re.Pattern[str]:
+    """Matches text that begins with an upper-case word of the protocol or of a string literal."""
+    literals = " ".join([PROTOCOL_WORDS, *STRING_LITERAL.findall(code)])
+    words = sorted(set(re.findall("[A-Z]{2,}", literals)))
+    return re.compile(f"(?:{'|'.join(words)})(?![A-Za-z])[ -~]*")
+
+
 class Sources:
     def __init__(self, folder: Path) -> None:
-        self.lines = {str(path): path.read_text(errors="replace").split("\n") for path in files_in(folder, "*.[ch]")}
-        text = re.sub(r"/\*.*?\*/|//[^\n]*", "", "\n".join("\n".join(each) for each in self.lines.values()), flags=re.S)
-        self.calls = collections.Counter(re.findall(r"\b(\w+)\(", "\n".join(re.findall(r"^[ \t].*", text, re.M))))
-        functions = re.findall(r"^(\w[^(\n;]*?)\b(\w+)\(([^;{}]*)\)\s*\{", text, re.M)
-        self.carried = {name: [re.findall(r"\w+", each)[-1] for each in parameters.split(",")
-                               if CARRIED_TYPE.search(each)] for _, name, parameters in functions}
-        self.inline = {name for result, name, _ in functions if "inline" in result}
-        # Accessors and encoders. They decide nothing.
-        self.helpers = {name for result, name, parameters in functions if self.calls[name] > 1 and (
-            not re.search(r"\b(void|bool|status) $", result) or "struct buf *" in parameters)}
-        # A constant whose name says that it is a size or a time is no type of message.
-        defined = " ".join([*re.findall(r"\benum\b[^{;()]*\{(.*?)\}", text, re.S), *re.findall(r"#define \w+", text)])
-        self.constants = {name for name in re.findall(r"\b[A-Z][A-Z0-9_]{2,}\b", defined)
-                          if not re.search(r"MAX|MIN|BYTES|SIZE|LEN|COUNT|_[NMU]?S$", name)}
-        quoted = " ".join([PROTOCOL_WORDS, *re.findall(r'"((?:[^"\\\n]|\\.)*)"', text)])
-        self.vocabulary = re.compile(f"(?:{'|'.join(sorted(set(re.findall('[A-Z]{2,}', quoted))))})(?![A-Za-z])[ -~]*")
+        texts = {str(path): path.read_text(errors="replace") for path in files_in(folder, "*.[ch]")}
+        self.lines = {path: text.split("\n") for path, text in texts.items()}
+        code = COMMENT.sub("", "\n".join(texts.values()))
+        bodies = "\n".join(re.findall(r"^[ \t].*", code, re.M))
+        self.calls = collections.Counter(re.findall(r"\b(\w+)\(", bodies))
+        self.carried: dict[str, list[str]] = {}  # by function: the parameters that may hold a message
+        self.inline: set[str] = set()
+        self.helpers: set[str] = set()  # accessors and encoders, which decide nothing
+        for result, name, parameters in DEFINITION.findall(code):
+            carriers = filter(CARRIED_TYPE.search, parameters.split(","))
+            self.carried[name] = [re.findall(r"\w+", each)[-1] for each in carriers]
+            if "inline" in result:
+                self.inline.add(name)
+            returns_data = not re.search(r"\b(void|bool|status) $", result)
+            if self.calls[name] > 1 and (returns_data or "struct buf *" in parameters):
+                self.helpers.add(name)
+        self.constants, self.vocabulary = message_constants(code), vocabulary_of(code)
         self.transport: set[str] = set()  # the functions that only carry messages
         self.statement = functools.lru_cache(maxsize=None)(self.read_statement)
         self.lines_of_block = functools.lru_cache(maxsize=None)(self.read_block)
@@ -214,18 +232,20 @@ def describe(event: Event) -> str:
     if event.kind == "message":
         text = f"{name_of(event.node)} -> {name_of(event.peer)}: {content_of(event)}"
     elif event.kind == "timer":
-        text = f"node {event.node}: timer {event.word}".strip() + f", after {duration(event.delay_us)}" * (
-            event.delay_us > 0)
+        text = f"node {event.node}: timer {event.word}".strip()
+        text += f", after {duration(event.delay_us)}" if event.delay_us > 0 else ""
     elif event.kind == "apply":
         return f'node {event.node} applies entry {event.entry}: "{event.text[:2 * TEXT_MAX]}" -> "{event.result}"'
     elif event.kind == "boot":
         return f"node {event.node} starts"
     else:
         text = f"node {event.node}: {event.text}"
-    text += f" [{fate_of(event)}]" * bool(fate_of(event)) + f" [{event.repeats} times]" * (event.repeats > 1)
+    text += f" [{fate_of(event)}]" if event.fate else ""
+    text += f" [{event.repeats} times]" if event.repeats > 1 else ""
     if event.label and not event.is_reply:
         callers = "".join(f" < {frame.function}" for frame in event.label[1:3 if event.kind != "disk" else 4])
-        text += f"  {'set in ' * (event.kind == 'timer')}{event.label[0].function} {event.label[0].place}{callers}"
+        text += "  set in " if event.kind == "timer" else "  "
+        text += f"{event.label[0].function} {event.label[0].place}{callers}"
     return text
 
 
@@ -244,7 +264,7 @@ def listing(events: Iterable[Event], sources: Sources, with_delays: bool = False
     """For the terminal. A source line is shown once."""
     seen = set()
     for event in filter(is_visible, events):
-        delay = f"  (+{duration(event.delay_us)})" * (with_delays and event.has_arrived)
+        delay = f"  (+{duration(event.delay_us)})" if with_delays and event.has_arrived else ""
         yield numbered(event) + delay
         if event.kind == "message" and event.label and not event.is_reply and event.label[0] not in seen:
             seen.add(event.label[0])

@@ -79,7 +79,7 @@ def film_command(options: Options, scenario: Scenario, seed: int, rounds: list[i
     """Repeats one run with `make film`."""
     owner = f"NAME={options['NAME']}" if "NAME" in options else f"STAGE={scenario.stage}"
     step = f" STEP={options['STEP']}" if "STEP" in options and options.get("SRC") == "reference" else ""
-    variant = " VARIANT=asan" * (Path(BUILD).name == "asan")
+    variant = " VARIANT=asan" if Path(BUILD).name == "asan" else ""
     return (f"make film {owner}{step} TEST={scenario.name} SEED={seed}" +
             ("" if rounds is None else f" ROUNDS={format_rounds(rounds)}") + source_argument(options) + variant)
 

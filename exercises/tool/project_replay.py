@@ -105,9 +105,10 @@ class Investigation:
         own = {at: change for at, change in changes(trace)
                if at >= first and group_of(change["node"]) in groups}
         # A node that is cut off starts one election after another. Only those that someone follows are of interest.
-        self.changes = [at for at, after in zip(own, [*list(own)[1:], None]) if "election" not in own[at]["word"] or
-                        (trace[after].ms if after else trace[-1].ms + self.is_stall * MARGIN_US) <=
-                        trace[at].ms + MARGIN_US // 1000][-CHANGES_SHOWN:]
+        end_us = FOREVER_US if self.is_stall or not trace else trace[-1].ms * 1000
+        next_us = [trace[at].ms * 1000 for at in own][1:] + [end_us]
+        followed = {at for at, us in zip(own, next_us) if us <= trace[at].ms * 1000 + MARGIN_US}
+        self.changes = [at for at in own if at in followed or "election" not in own[at]["word"]][-CHANGES_SHOWN:]
         crashes = {(trace[at].ms, trace[at].kind) for at in lines}
         losses = [at for at, line in enumerate(trace) if line.kind == "disk" and (line.ms, "crash") in crashes]
         lines.update({at: trace[at].text for at in self.changes + losses[-2 * LOSSES_SHOWN:]})
@@ -196,7 +197,8 @@ class Investigation:
             if line.kind == "crash":
                 since = max([0, *(start for start in starts if start < at and self.trace[start].node == line.node)])
                 lost = [each for each in own if since < each.line <= at and each.fate]
-                self.selection.unfolded.update((lost[:1] + lost[1 - LOSSES_SHOWN:]) * (not is_explained))
+                if not is_explained:
+                    self.selection.unfolded.update(lost[:1], lost[1 - LOSSES_SHOWN:])
             elif self.scenario.nodes == 1 or line.node == self.culprit:
                 self.selection.unfolded.update(each for each in own if each.line > at and each.us // 1000 == line.ms and
                                                each.ancestors(4 * CHAIN_SHOWN)[0].kind == "boot")

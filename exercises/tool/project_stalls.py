@@ -50,7 +50,7 @@ def find_storm(events: list[Event]) -> Finding | None:
     is_constant = len({each[-1].data for each in same[len(same) // 2:]}) == 1
     ignored = unanswered_in([sent for each in cycle if each.receipt for sent in each.receipt.effects])
     return Finding(f"This exchange repeats {len(same)} times in {duration(same[-1][-1].us - same[0][0].us)}"
-                   f"{', with the same bytes' * is_constant}. Each message causes the next", cycle, ignored,
+                   f"{', with the same bytes' if is_constant else ''}. Each message causes the next", cycle, ignored,
                    [each for each in cycle if each.kind == "message"][-ENDINGS:])
 
 
@@ -118,7 +118,7 @@ def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
         nodes = ", ".join(map(str, sorted({story[0].node for story in stories})))
         shown = without_repeats(stories[len(stories) // 2])
         times = "once" if len(stories) == 1 else f"{len(stories)} times"
-        yield Finding(f"A timer starts this {times}, on node{'s' * (',' in nodes)} {nodes}",
+        yield Finding(f"A timer starts this {times}, on node{'s' if ',' in nodes else ''} {nodes}",
                       shown, unanswered_in(shown), handled=shown[:1])
 
 

@@ -94,10 +94,11 @@ def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
         if stage == REQUIRED_STAGES[-1]:
             optional = [describe_next(later, {}) for later in STAGES if later > stage]
             return "\n".join(optional).replace("\nNext:", "\nor:  ") + "\n      Both are optional, in either order."
-        return describe_next(stage + 1, {}) + "\n      This stage is optional." * (stage + 1 not in REQUIRED_STAGES)
+        note = "" if stage + 1 in REQUIRED_STAGES else "\n      This stage is optional."
+        return describe_next(stage + 1, {}) + note
     lines = []
     for step in left:
-        lines.append(f"{step.name}: {step.title}" + " (checkpoint)" * bool(step.checkpoint))
+        lines.append(f"{step.name}: {step.title}" + (" (checkpoint)" if step.checkpoint else ""))
         if not step.checkpoint:
             break
     return "Next: " + "\nthen: ".join(lines) + describe_pages(left[0])
