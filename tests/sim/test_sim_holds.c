@@ -1,6 +1,7 @@
 /* test_sim_holds.c - what keeps old versions from being collected, and for how long. */
 #include "harness.h"
 #include "sim_client.h"
+#include "threshold.h"
 
 #define RETENTION_NS (2 * NS_PER_S)
 #define SNAPSHOT_HOLD_NS (200 * NS_PER_S)
@@ -9,6 +10,7 @@ struct scene {
     struct sim_cluster cluster;
     struct sim_client writer, reader;
     struct arena arena;
+    struct thresholds thresholds;
 };
 
 static const char *read_ok(struct scene *scene, const char *sql) {
@@ -24,6 +26,7 @@ static void read_fails(struct scene *scene, const char *sqlstate, const char *sq
 
 /* Returns a query that reads the table as it is now. */
 static const char *open_scene(struct scene *scene, uint32_t level) {
+    scene->thresholds = (struct thresholds){0};
     sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = 1}, 3);
     for (uint64_t node = 1; node <= 3; node++) {
         struct cairn_node_options *options = &scene->cluster.options[node];
@@ -31,6 +34,7 @@ static const char *open_scene(struct scene *scene, uint32_t level) {
         options->snapshot_hold_ns = SNAPSHOT_HOLD_NS;
         options->limits_feature_level = true;
         options->max_feature_level = level;
+        options->thresholds = &scene->thresholds;
     }
     sim_cluster_form(&scene->cluster);
     arena_init(&scene->arena, 0);
@@ -127,5 +131,40 @@ TEST("1", 0, feature_level_0_has_historical_reads_but_neither_holds_nor_feeds) {
     read_ok(&scene, "BEGIN READ ONLY; SELECT v FROM t");
     write_and_wait(&scene, "UPDATE t SET v = 2", 5 * RETENTION_NS);
     read_fails(&scene, "40001", "SELECT v FROM t");
+    close_scene(&scene);
+}
+
+/* Often enough that the collector sets a goal in each of its periods. */
+static void keep_writing(struct scene *scene, uint64_t duration_ns) {
+    for (uint64_t passed_ns = 0; passed_ns < duration_ns; passed_ns += RETENTION_NS / 40) {
+        sim_client_surely(&scene->writer, "UPDATE t SET v = v + 1 WHERE id <= 5");
+        sim_run(scene->cluster.sim, RETENTION_NS / 40);
+    }
+}
+
+static const char *query_of_now(struct scene *scene) {
+    return arena_printf(&scene->arena, "SELECT count(*) FROM t AS OF SYSTEM TIME %s",
+                        read_ok(scene, "SELECT cluster_logical_timestamp()"));
+}
+
+TEST("1", 0, a_large_range_is_collected_behind_a_hold_that_trails_the_retention) {
+    struct scene scene;
+    open_scene(&scene, 1);
+    scene.thresholds.values[THRESHOLD_SMALL_RANGE_KEYS] = 4;
+    read_ok(&scene, "INSERT INTO t SELECT generate_series(2, 20), 0");
+    keep_writing(&scene, 2 * RETENTION_NS);
+    read_ok(&scene, "CREATE FEED older FOR t");
+    const char *between = query_of_now(&scene);
+    keep_writing(&scene, RETENTION_NS / 2);
+    read_ok(&scene, "CREATE FEED newer FOR t");
+    const char *after = query_of_now(&scene);
+    keep_writing(&scene, 3 * RETENTION_NS);
+    assert_string_equal("20\n", read_ok(&scene, between));
+
+    read_ok(&scene, "DROP FEED older");
+    keep_writing(&scene, 2 * RETENTION_NS);
+
+    read_fails(&scene, "72000", between);
+    assert_string_equal("20\n", read_ok(&scene, after));
     close_scene(&scene);
 }

@@ -162,6 +162,15 @@ static bool is_walk_due(const struct mvcc_collector *collector, hlc_timestamp th
     return false;
 }
 
+/* A hold that trails by more than the retention reaches no goal before the ring forgets it. So a
+ * walk that is due goes as far as the hold allows, once in each retention period. */
+static bool is_walk_due_behind_hold(const struct mvcc_collector *collector,
+                                    hlc_timestamp threshold) {
+    uint64_t rested_ns = env_now_ns(collector->options.env) - collector->walked_ns;
+    return is_walk_due(collector, threshold) ||
+           (threshold > collector->collected && rested_ns >= collector->options.retention_ns);
+}
+
 /* Long intervals end on whole seconds, so that the ticks of thousands of ranges share a few turns
  * of the loop. */
 static void start_tick(struct mvcc_collector *collector) {
@@ -184,9 +193,11 @@ static void on_tick(void *arg) {
     if (disk_is_short(collector)) age_ns = least(age_ns, SHORT_RETENTION_NS);
     hlc_timestamp threshold =
         least(applied, commit_ages_older_than(options->ages, options->env, age_ns));
-    if (is_walk_due(collector, threshold) && options->hold_limit && !disk_is_short(collector))
-        threshold = least(threshold, options->hold_limit(options->hold_limit_arg));
     if (!is_walk_due(collector, threshold)) return;
+    if (options->hold_limit && !disk_is_short(collector)) {
+        threshold = least(threshold, options->hold_limit(options->hold_limit_arg));
+        if (!is_walk_due_behind_hold(collector, threshold)) return;
+    }
     collector->threshold = options->mvcc->threshold.allowed = threshold;
     collector->kept_keys = 0;
     buf_clear(&collector->start);
