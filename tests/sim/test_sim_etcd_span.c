@@ -374,7 +374,7 @@ TEST("1", 0, a_burst_of_reads_may_exceed_the_output_limit_between_nodes) {
 }
 
 TEST("1", 0, a_gateway_sends_a_burst_of_writes_in_portions_and_answers_all_even_if_it_stops) {
-    enum { WRITES = 1000 };
+    enum { WRITES = 1500 };
     uint64_t gateway = start_with_large_value();
     struct etcd_server *server = cairn_node_etcd(sim_node(cluster.sim, gateway))->context;
     struct local_call *calls[WRITES];
@@ -382,7 +382,7 @@ TEST("1", 0, a_gateway_sends_a_burst_of_writes_in_portions_and_answers_all_even_
     request.key = rpc_bytes(SLICE_LITERAL("a"));
     for (size_t i = 0; i < WRITES; i++)
         calls[i] = open_call(gateway, "KV/Put", &request);
-    assert_int_equal(256, server->writes.count);
+    assert_int_equal(1024, server->writes.count);
     assert_true(sim_run_until(cluster.sim, local_call_finished, calls[WRITES - 1], NS_PER_S));
     assert_int_equal(1 + WRITES, version_at(gateway, 0, false));
     for (size_t i = 0; i < WRITES; i++) {

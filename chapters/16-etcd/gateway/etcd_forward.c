@@ -19,8 +19,9 @@
 
 enum { FORWARD_MAX_BYTES = 256 * 1024 * 1024, FORWARD_OVERHEAD_BYTES = 2048 };
 /* The leader takes in all that has arrived in one turn, and the gateway all replies. So a gateway
- * sends only so many writes at a time, however many clients it has. */
-enum { WINDOW_WRITES = 256, WINDOW_BYTES = 4 * 1024 * 1024 };
+ * sends only so many writes at a time, however many clients it has: two of the leader's batches,
+ * so that one can travel while the other commits. */
+enum { WINDOW_WRITES = 1024, WINDOW_BYTES = 4 * 1024 * 1024 };
 
 struct etcd_forward {
     struct etcd_server *server;
@@ -33,13 +34,19 @@ struct etcd_forward {
     size_t replicas_tried;
     int64_t min_revision;             /* a replica below it is stale */
     struct etcd_forward *prev, *next; /* a write that waits for the window */
+    struct etcd_backlog_entry write;
 };
+
+static size_t size_of(const struct etcd_forward *forward) {
+    return forward->payload.len + FORWARD_OVERHEAD_BYTES;
+}
 
 static void complete(struct etcd_forward *forward, struct etcd_reply reply) {
     struct etcd_server *server = forward->server;
     if (reply.revision > server->revision) server->revision = reply.revision;
     if (reply.term > server->term) server->term = reply.term;
-    server->forward_bytes -= forward->payload.len + FORWARD_OVERHEAD_BYTES;
+    server->forward_bytes -= size_of(forward);
+    etcd_backlog_remove(&server->writes.backlog, &forward->write);
     if (forward->done != NULL) forward->done(forward->arg, &reply);
     buf_deinit(&forward->payload);
     mem_free(forward);
@@ -90,6 +97,9 @@ static void on_leader_reply(struct kv_call *call, enum status status, struct sli
     if (forward->route == ETCD_ROUTE_WRITE) {
         server->writes.count--;
         server->writes.bytes -= forward->payload.len;
+        if (forward->payload.data[0] != ETCD_OP_COMPACT) /* which may wait for the purge */
+            etcd_backlog_measure(&server->writes.backlog, &forward->write, status == STATUS_OK,
+                                 env_now_ns(server->env));
     }
     if (forward->route != ETCD_ROUTE_REPLICA) {
         complete(forward,
@@ -115,26 +125,54 @@ static void ask_leader(struct etcd_forward *forward, uint64_t timeout_ns) {
     kv_start(forward->server->sources.kv, &forward->call);
 }
 
+static uint64_t window_writes(const struct etcd_server *server) {
+    return threshold_value(server->env, THRESHOLD_ETCD_WINDOW_WRITES, WINDOW_WRITES);
+}
+
+static bool window_has_room(const struct etcd_server *server) {
+    return server->writes.count < window_writes(server) && server->writes.bytes < WINDOW_BYTES;
+}
+
+static void send_write(struct etcd_forward *forward) {
+    struct etcd_server *server = forward->server;
+    server->writes.count++;
+    server->writes.bytes += forward->payload.len;
+    forward->write.sent_ns = env_now_ns(server->env);
+    ask_leader(forward, UINT64_MAX);
+}
+
 /* After a call that ended with `status`. If the router is being freed, nothing more can be sent. */
 static void advance_window(struct etcd_server *server, enum status status) {
     struct etcd_write_window *window = &server->writes;
     if (window->is_advancing) return;
     window->is_advancing = true;
-    uint64_t limit = threshold_value(server->env, THRESHOLD_ETCD_WINDOW_WRITES, WINDOW_WRITES);
-    while (window->waiting && window->count < limit && window->bytes < WINDOW_BYTES) {
+    while (window->waiting && window_has_room(server)) {
         struct etcd_forward *forward = window->waiting;
         DL_DELETE(window->waiting, forward);
-        if (status == STATUS_CANCELLED || env_now_ns(server->env) >= forward->deadline_ns) {
-            complete(forward,
-                     etcd_reply_of_error(status == STATUS_CANCELLED ? ETCD_STOPPED : ETCD_TIMEOUT));
-            continue;
-        }
-        window->count++;
-        window->bytes += forward->payload.len;
-        ask_leader(forward, UINT64_MAX);
+        if (status == STATUS_CANCELLED || forward->done == NULL)
+            complete(forward, etcd_reply_of_error(ETCD_STOPPED));
+        else if (etcd_backlog_has_time(&window->backlog, env_now_ns(server->env),
+                                       forward->deadline_ns))
+            send_write(forward);
+        else
+            complete(forward, etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS));
     }
-    if (window->waiting) threshold_note(server->env, THRESHOLD_ETCD_WINDOW_WRITES);
     window->is_advancing = false;
+}
+
+static void start_write(struct etcd_forward *forward) {
+    struct etcd_server *server = forward->server;
+    struct etcd_write_window *window = &server->writes;
+    window->backlog.min_bytes = window_writes(server) * FORWARD_OVERHEAD_BYTES / 4;
+    if (!etcd_backlog_admit(&window->backlog, &forward->write, size_of(forward),
+                            env_now_ns(server->env), forward->deadline_ns)) {
+        complete(forward, etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS));
+    } else if (window->waiting == NULL && window_has_room(server)) {
+        send_write(forward);
+    } else {
+        threshold_note(server->env, THRESHOLD_ETCD_WINDOW_WRITES);
+        DL_APPEND(window->waiting, forward);
+    }
 }
 
 /* ---- to any replica ------------------------------------------------------------------------- */
@@ -256,7 +294,7 @@ void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
     forward->deadline_ns = deadline_ns;
     forward->done = done;
     forward->arg = arg;
-    server->forward_bytes += forward->payload.len + FORWARD_OVERHEAD_BYTES;
+    server->forward_bytes += size_of(forward);
     counter_add(server->requests, 1);
     struct error scratch;
     struct etcd_reply refusal = admit(forward, &scratch);
@@ -267,8 +305,7 @@ void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
     } else if (forward->route == ETCD_ROUTE_WRITE) {
         etcd_server_isolate_span(server);
         forward->deadline_ns = deadline_within(forward, timeout_of(forward));
-        DL_APPEND(server->writes.waiting, forward);
-        advance_window(server, STATUS_OK);
+        start_write(forward);
     } else {
         ask_leader(forward, timeout_of(forward));
     }

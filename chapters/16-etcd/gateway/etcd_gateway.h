@@ -2,6 +2,7 @@
 #ifndef CAIRN_ETCD_GATEWAY_H
 #define CAIRN_ETCD_GATEWAY_H
 
+#include "etcd_backlog.h"
 #include "etcd_layout.h"
 #include "etcd_read_budget.h"
 #include "etcd_request.h"
@@ -26,6 +27,7 @@ struct etcd_write_window {
     size_t count, bytes;
     struct etcd_forward *waiting;
     bool is_advancing;
+    struct etcd_backlog backlog; /* of both */
 };
 
 struct etcd_feed;

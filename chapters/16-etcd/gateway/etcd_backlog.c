@@ -1,0 +1,51 @@
+/* etcd_backlog.c - see the header. */
+#include "etcd_backlog.h"
+
+/* All zero if there is no recent one. */
+static struct etcd_write_sample recent_sample(const struct etcd_backlog *backlog, uint64_t now_ns) {
+    return now_ns < backlog->last.expires_ns ? backlog->last : (struct etcd_write_sample){0};
+}
+
+/* Latency varies, so an estimate may use only two thirds of the time that is left. */
+static uint64_t usable_ns(uint64_t now_ns, uint64_t deadline_ns) {
+    return deadline_ns > now_ns ? (deadline_ns - now_ns) / 3 * 2 : 0;
+}
+
+bool etcd_backlog_admit(struct etcd_backlog *backlog, struct etcd_backlog_entry *write,
+                        uint64_t size_bytes, uint64_t now_ns, uint64_t deadline_ns) {
+    struct etcd_write_sample sample = recent_sample(backlog, now_ns);
+    uint64_t time_ns = usable_ns(now_ns, deadline_ns);
+    bool is_overloaded = sample.latency_ns > time_ns / 2 || now_ns < backlog->overloaded_until_ns;
+    bool would_be_late = (double)backlog->bytes * (double)sample.latency_ns >
+                         (double)sample.finished_bytes * (double)time_ns;
+    if (is_overloaded && would_be_late && backlog->bytes >= backlog->min_bytes) {
+        backlog->overloaded_until_ns = sample.expires_ns;
+        return false;
+    }
+    *write = (struct etcd_backlog_entry){
+        .size_bytes = size_bytes, .admitted_ns = now_ns, .finished_bytes = backlog->finished_bytes};
+    backlog->bytes += size_bytes;
+    return true;
+}
+
+bool etcd_backlog_has_time(const struct etcd_backlog *backlog, uint64_t now_ns,
+                           uint64_t deadline_ns) {
+    return recent_sample(backlog, now_ns).round_trip_ns < usable_ns(now_ns, deadline_ns);
+}
+
+void etcd_backlog_measure(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write,
+                          bool answered, uint64_t now_ns) {
+    uint64_t latency_ns = now_ns - write->admitted_ns, round_trip_ns = now_ns - write->sent_ns;
+    /* A failure shows only that the answer would have taken longer. */
+    if (!answered && round_trip_ns < recent_sample(backlog, now_ns).round_trip_ns) return;
+    if (answered) backlog->finished_bytes += write->size_bytes;
+    backlog->last = (struct etcd_write_sample){.latency_ns = latency_ns,
+                                               .round_trip_ns = round_trip_ns,
+                                               .finished_bytes =
+                                                   backlog->finished_bytes - write->finished_bytes,
+                                               .expires_ns = now_ns + 2 * latency_ns};
+}
+
+void etcd_backlog_remove(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write) {
+    backlog->bytes -= write->size_bytes;
+}

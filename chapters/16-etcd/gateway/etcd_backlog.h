@@ -1,0 +1,53 @@
+/* etcd_backlog.h - refuses the writes that a gateway could not finish before their deadlines.
+ *
+ * Under overload a queue grows until every write leaves it just before it expires. The leader then
+ * applies them all, and no client sees a success. The queue may form at the gateway, on the link or
+ * at the leader, so the gateway measures the whole path. The bytes that were finished while one
+ * write was under way give the throughput, and the backlog divided by that is the next write's
+ * latency (Little's law).
+ *
+ * Invariants
+ *  1. Refusals begin only after a write has taken over a third of the new one's timeout. Until then
+ *     the throughput may only reflect how little was asked for.
+ *  2. A write is admitted while the backlog is below min_bytes, so the measurements never stop.
+ *
+ * Pure. */
+#ifndef CAIRN_ETCD_BACKLOG_H
+#define CAIRN_ETCD_BACKLOG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Zero-filled but for min_bytes. */
+struct etcd_backlog {
+    uint64_t min_bytes;
+    uint64_t bytes;               /* of the admitted writes that have not ended */
+    uint64_t finished_bytes;      /* of all that the leader has answered */
+    uint64_t overloaded_until_ns; /* extended by each refusal */
+    struct etcd_write_sample {
+        uint64_t latency_ns;     /* since it was admitted */
+        uint64_t round_trip_ns;  /* since it was sent */
+        uint64_t finished_bytes; /* during latency_ns */
+        uint64_t expires_ns;
+    } last;
+};
+
+struct etcd_backlog_entry {
+    uint64_t size_bytes;
+    uint64_t admitted_ns, sent_ns;
+    uint64_t finished_bytes; /* the backlog's, at admitted_ns */
+};
+
+/* False: refuse the write. Otherwise it counts until etcd_backlog_remove. */
+bool etcd_backlog_admit(struct etcd_backlog *backlog, struct etcd_backlog_entry *write,
+                        uint64_t size_bytes, uint64_t now_ns, uint64_t deadline_ns);
+/* For a write that has had to wait: whether its reply would still come in time. */
+bool etcd_backlog_has_time(const struct etcd_backlog *backlog, uint64_t now_ns,
+                           uint64_t deadline_ns);
+/* The write was sent at `sent_ns`, which the caller sets. It is now answered, or has failed. */
+void etcd_backlog_measure(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write,
+                          bool answered, uint64_t now_ns);
+/* A zero-filled entry is fine. */
+void etcd_backlog_remove(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write);
+
+#endif
