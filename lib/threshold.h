@@ -23,6 +23,7 @@ enum threshold {
     THRESHOLD_ESCALATION_FEW_ROWS,  /* a repeated statement asks for a table lock */
     THRESHOLD_ESCALATION_MANY_ROWS, /* a running statement asks for a table lock */
     THRESHOLD_ETCD_WINDOW_WRITES,   /* a write waits at the gateway */
+    THRESHOLD_ETCD_FORWARD_BYTES,   /* a gateway has no memory for a request */
     THRESHOLD_WATCHER_BYTES,        /* a new watcher is refused */
     THRESHOLD_GRPC_WRITABLE_BYTES,  /* a call has too many unsent responses to be writable */
     THRESHOLD_GRPC_BUFFERED_BYTES,  /* the buffers of all gRPC connections are full */

@@ -145,3 +145,59 @@ TEST("1", 0, a_burst_that_takes_most_of_the_timeout_is_not_refused) {
         expect_success(calls[i]);
     sim_cluster_stop(&cluster);
 }
+
+/* ---- lease renewals ------------------------------------------------------------------------- */
+
+static bool is_answered(void *call) {
+    return ((struct local_call *)call)->response_count > 0 || local_call_finished(call);
+}
+
+static void grant_lease(void) {
+    Etcdserverpb__LeaseGrantRequest grant = ETCDSERVERPB__LEASE_GRANT_REQUEST__INIT;
+    grant.id = grant.ttl = 5;
+    expect_success(open_call(leader, "Lease/LeaseGrant", &grant));
+}
+
+static void expect_renewal_within(uint64_t limit_ms) {
+    Etcdserverpb__LeaseKeepAliveRequest request = ETCDSERVERPB__LEASE_KEEP_ALIVE_REQUEST__INIT;
+    request.id = 5;
+    struct local_call *call = open_call(leader, "Lease/LeaseKeepAlive", &request);
+    assert_true(sim_run_until(cluster.sim, is_answered, call, limit_ms * NS_PER_MS));
+    assert_string_equal("", call->text);
+    const Etcdserverpb__LeaseKeepAliveResponse *response = local_call_take(call);
+    assert_int_equal(5, response->ttl);
+    local_call_free(call);
+}
+
+TEST("2", 0, a_renewal_overtakes_the_puts_in_the_queue_of_the_leader) {
+    static struct local_call *calls[3000];
+    start(400, 0);
+    grant_lease();
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++)
+        calls[i] = open_put(i % NODES + 1, 1);
+    sim_run(cluster.sim, 300 * NS_PER_MS);
+    expect_renewal_within(900);
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++)
+        expect_success(calls[i]);
+    sim_cluster_stop(&cluster);
+}
+
+TEST("2", 0, renewals_and_reads_pass_a_gateway_whose_memory_is_full_of_puts) {
+    struct local_call *puts[50];
+    Etcdserverpb__RangeRequest range = ETCDSERVERPB__RANGE_REQUEST__INIT;
+    range.key = rpc_bytes(SLICE_LITERAL("k"));
+    start(0, 0);
+    grant_lease();
+    thresholds.values[THRESHOLD_ETCD_FORWARD_BYTES] = 64000;
+    for (size_t i = 0; i < ARRAY_LEN(puts); i++)
+        puts[i] = open_put(leader, 1);
+    assert_string_equal(etcd_error_text(ETCD_TOO_MANY_REQUESTS), puts[ARRAY_LEN(puts) - 1]->text);
+
+    struct local_call *read = open_call(leader, "KV/Range", &range);
+    expect_renewal_within(100);
+    expect_success(read);
+
+    for (size_t i = 0; i < ARRAY_LEN(puts); i++)
+        local_call_free(puts[i]);
+    sim_cluster_stop(&cluster);
+}

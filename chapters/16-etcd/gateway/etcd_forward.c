@@ -270,15 +270,25 @@ struct etcd_forward *etcd_forward_of(struct etcd_server *server, enum etcd_op op
     return forward;
 }
 
+/* A flood of writes leaves room for reads and watches, and any flood for lease renewals. */
+static uint64_t memory_limit_of(const struct etcd_forward *forward) {
+    uint64_t bytes =
+        threshold_value(forward->server->env, THRESHOLD_ETCD_FORWARD_BYTES, FORWARD_MAX_BYTES);
+    if (forward->route == ETCD_ROUTE_WRITE) return bytes;
+    return bytes + (forward->payload.data[0] == ETCD_OP_KEEP_ALIVE ? bytes / 4 : bytes / 8);
+}
+
 static struct etcd_reply admit(struct etcd_forward *forward, struct error *scratch) {
     struct etcd_server *server = forward->server;
-    if (server->forward_bytes > FORWARD_MAX_BYTES)
-        return etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS);
     struct etcd_request request = {0};
     enum etcd_error error =
         etcd_request_parse(buf_slice(&forward->payload), &server->parse_arena, &request);
     arena_reset(&server->parse_arena);
     forward->route = request.route;
+    if (server->forward_bytes > memory_limit_of(forward)) {
+        threshold_note(server->env, THRESHOLD_ETCD_FORWARD_BYTES);
+        return etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS);
+    }
     return error == ETCD_OK ? etcd_server_check(server, scratch) : etcd_reply_of_error(error);
 }
 

@@ -163,6 +163,20 @@ static const struct error *find_refusal(const struct etcd_pending *pending, uint
     return must_wait ? &busy : NULL;
 }
 
+/* If the queue holds more than a batch, renewals overtake the other clients' requests. They stay
+ * behind the leader's own, which may revoke or checkpoint the same lease. */
+static void add_renewals(struct etcd_leader *leader) {
+    if (leader->pending_bytes <= BATCH_MAX_BYTES) return;
+    struct etcd_pending *pending, *next;
+    size_t count = 0;
+    DL_FOREACH_SAFE(leader->queue, pending, next) {
+        if (pending->callback != NULL && pending->request.op != ETCD_OP_KEEP_ALIVE) continue;
+        DL_DELETE(leader->queue, pending);
+        DL_APPEND(leader->batch, pending);
+        if (++count == BATCH_MAX_REQUESTS) return;
+    }
+}
+
 static void add_queued_requests(struct etcd_leader *leader) {
     uint64_t now_ns = env_now_ns(leader->options.env);
     for (size_t count = 0; count < BATCH_MAX_REQUESTS && leader->queue != NULL;) {
@@ -183,6 +197,7 @@ static void start_batch(void *arg) {
     struct etcd_leader *leader = arg;
     if (leader->batch != NULL || leader->lessor.next_to_load != 0) return;
     add_own_requests(leader);
+    add_renewals(leader);
     add_queued_requests(leader);
     if (leader->batch == NULL) return;
     struct request request = request_init(REQUEST_NO_DEADLINE);
