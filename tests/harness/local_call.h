@@ -50,8 +50,10 @@ static inline const char *local_call_metadata(const struct grpc_call *base, cons
 /* method: "KV/Put". */
 static inline struct local_call *local_call_open(const struct grpc_service *service,
                                                  const char *method) {
-    static const struct grpc_call_ops ops = {local_call_on_send, local_call_on_finish,
-                                             local_call_writable, local_call_metadata, NULL};
+    static const struct grpc_call_ops ops = {.send = local_call_on_send,
+                                             .finish = local_call_on_finish,
+                                             .writable = local_call_writable,
+                                             .metadata = local_call_metadata};
     struct local_call *call = MEM_NEW(struct local_call);
     arena_init(&call->arena, 0);
     struct slice path = slice_of_string(arena_printf(&call->arena, "/etcdserverpb.%s", method));

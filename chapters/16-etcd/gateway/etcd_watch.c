@@ -35,13 +35,14 @@ void etcd_watch_send(struct etcd_watch_stream *stream, Etcdserverpb__WatchRespon
     Etcdserverpb__ResponseHeader header = etcd_header(stream->server, revision);
     response.header = &header;
     grpc_call_send_message(stream->call, &response.base);
+    etcd_flow_count(stream);
 }
 
 /* ---- progress ------------------------------------------------------------------------------- */
 
 static bool is_at_feed(struct etcd_watcher *watcher) {
     int64_t revision = watcher->stream->server->feed->revision;
-    if (watcher->group != NULL) etcd_cursor_advance(&watcher->cursor, revision);
+    if (etcd_feed_has_served(watcher)) etcd_cursor_advance(&watcher->cursor, revision);
     return etcd_cursor_is_at(&watcher->cursor, revision);
 }
 
@@ -150,9 +151,11 @@ static void free_stream(struct grpc_call *call) {
     while (stream->watchers != NULL)
         etcd_watcher_free(stream->watchers);
     feed->progress_owed -= stream->progress_owed;
+    feed->flow.unsent_bytes -= stream->flow.counted_bytes;
     DL_DELETE(feed->streams, stream);
     etcd_forward_abandon(stream->revision_read);
     env_timer_stop(&stream->step);
+    run_queue_unpost(&stream->task);
     env_timer_stop(&stream->notify);
     buf_deinit(&stream->requests);
     mem_free(stream);
@@ -164,7 +167,6 @@ void etcd_watch_finish(struct etcd_watch_stream *stream, enum etcd_error error) 
     etcd_call_finish_with(call, error);
 }
 
-/* Runs from a timer, so that a long catch-up takes one page per turn of the loop. */
 static void step_stream(void *arg) {
     struct etcd_watch_stream *stream = arg;
     if (stream->failure != ETCD_OK) {
@@ -172,17 +174,22 @@ static void step_stream(void *arg) {
         return;
     }
     if (stream->requests.len > 0 && stream->revision_read == NULL) read_revision(stream);
-    if (!grpc_call_writable(stream->call)) return;
-    if (stream->lagging != NULL && stream->catch_up == NULL) etcd_watcher_catch_up(stream);
-    if (stream->progress_owed > 0) answer_progress_requests(stream);
+    etcd_watcher_catch_up(stream);
+    if (stream->progress_owed > 0 && grpc_call_writable(stream->call))
+        answer_progress_requests(stream);
 }
+
+/* Runs from a timer, so that a long catch-up takes one page per turn of the loop. */
+static void post_step(void *task) { run_queue_post(task); }
 
 static void on_open(struct grpc_call *call) {
     if (!etcd_call_admit(call)) return;
     struct etcd_watch_stream *stream = MEM_NEW(struct etcd_watch_stream);
     stream->server = etcd_server_of(call);
     stream->call = call;
-    env_timer_init(&stream->step, step_stream, stream);
+    stream->task =
+        (struct run_item){.env = stream->server->env, .callback = step_stream, .arg = stream};
+    env_timer_init(&stream->step, post_step, &stream->task);
     env_timer_init(&stream->notify, notify_idle_watchers, stream);
     DL_APPEND(stream->server->feed->streams, stream);
     call->state = stream;

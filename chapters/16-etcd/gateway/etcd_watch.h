@@ -7,8 +7,9 @@
  * until it can follow the feed. The leader keeps no watch state, so a failover only repeats a poll.
  *
  * Invariants (with those of etcd_cursor.h)
- *  1. A synced watcher has all of its events up to the feed's revision.
- *  2. Nothing is buffered for a lagging watcher, and the feed waits for no client.
+ *  1. A synced watcher has all of its events up to the feed's revision, once the feed has fanned
+ *     out its page.
+ *  2. At most one page is buffered for a lagging watcher, and the feed waits for no client.
  *  3. The events of a revision stay in one response unless the client asked for fragments. */
 #ifndef CAIRN_ETCD_WATCH_H
 #define CAIRN_ETCD_WATCH_H
@@ -17,8 +18,10 @@
 
 #include "etcd_cursor.h"
 #include "etcd_gateway.h"
+#include "run_queue.h"
 
 #define ETCD_WATCH_RETRY_NS (100 * NS_PER_MS)
+#define ETCD_FLOW_RETRY_NS (10 * NS_PER_MS)
 
 enum { ETCD_NO_WATCH_ID = -1 };
 
@@ -36,6 +39,33 @@ struct etcd_watcher {
     uint8_t keys[]; /* the cursor's key and range_end, adjacent */
 };
 
+/* For etcd_watch_flow.c: of one stream, and of all. */
+struct etcd_stream_flow {
+    size_t unsent_bytes;  /* as last seen */
+    size_t counted_bytes; /* the same, or 0 if the stream has stalled */
+    uint64_t changed_ns;
+    enum { ETCD_SLOT_NONE, ETCD_SLOT_AWAITED, ETCD_SLOT_HELD } slot;
+    struct etcd_stream_flow *prev, *next;
+};
+
+struct etcd_flow {
+    size_t unsent_bytes; /* the sum of counted_bytes */
+    uint64_t next_count_ns;
+    size_t slots_held;
+    struct etcd_stream_flow *waiting; /* for a slot */
+};
+
+/* The page that the feed is delivering. */
+struct etcd_fan_out {
+    struct arena arena;
+    const Cairn__EtcdEvents *page;
+    int64_t previous_revision;       /* of the feed */
+    struct etcd_watch_group *groups; /* that have yet to get it */
+    Mvccpb__Event **interval_events; /* of the first group, if it watches an interval */
+    struct run_item task;
+    struct run_account account;
+};
+
 struct etcd_watch_stream {
     struct etcd_server *server;
     struct grpc_call *call;
@@ -47,11 +77,14 @@ struct etcd_watch_stream {
     struct etcd_forward *revision_read; /* started after the first `covered_bytes` had arrived */
     size_t covered_bytes;
     struct etcd_forward *catch_up; /* for the first lagging watcher */
+    struct buf page;               /* its reply, until it is delivered */
+    struct etcd_stream_flow flow;
     size_t progress_owed;
     int64_t progress_revision; /* the least that may be reported */
 
     enum etcd_error failure; /* ends the stream at its next step */
     struct env_timer step, notify;
+    struct run_item task; /* posted by `step` */
     struct etcd_watch_stream *prev, *next;
 };
 
@@ -63,6 +96,8 @@ struct etcd_feed {
     size_t watcher_bytes;
     size_t progress_owed; /* by all streams */
     struct env_timer next_poll;
+    struct etcd_fan_out fan_out;
+    struct etcd_flow flow;
 };
 
 /* ---- etcd_feed.c ---------------------------------------------------------------------------- */
@@ -73,6 +108,8 @@ void etcd_feed_start(struct etcd_feed *feed, int64_t revision);
 void etcd_feed_place(struct etcd_feed *feed, struct etcd_watcher *watcher);
 /* Takes it out of its list. */
 void etcd_feed_remove(struct etcd_feed *feed, struct etcd_watcher *watcher);
+/* Whether it is synced, and is not waiting for the page that is being fanned out. */
+bool etcd_feed_has_served(const struct etcd_watcher *watcher);
 /* NULL if the reply is an error or malformed. */
 const Cairn__EtcdEvents *etcd_events_unpack(const struct etcd_reply *reply, struct arena *arena);
 
@@ -88,8 +125,19 @@ void etcd_watcher_free(struct etcd_watcher *watcher);
  * if the client is not reading. */
 bool etcd_watcher_deliver(struct etcd_watcher *watcher, Mvccpb__Event *const *events, size_t count,
                           int64_t revision) MUST_CHECK;
-/* Reads the next page for the stream's first lagging watcher. */
+/* Takes the next step, if any, to read and deliver a page for the first lagging watcher. */
 void etcd_watcher_catch_up(struct etcd_watch_stream *stream);
+
+/* ---- etcd_watch_flow.c ---------------------------------------------------------------------- */
+
+/* Updates the count of the stream's unsent bytes. */
+void etcd_flow_count(struct etcd_watch_stream *stream);
+/* Whether a response of this size may be sent now. If not, ask again after ETCD_FLOW_RETRY_NS. */
+bool etcd_flow_admits(struct etcd_feed *feed, size_t size_bytes);
+/* A stream needs a slot to read and hold a page. False: it is woken when it has one. */
+bool etcd_flow_acquire_slot(struct etcd_watch_stream *stream) MUST_CHECK;
+/* Gives up the slot, or the wait for one. No-op if it has neither. */
+void etcd_flow_release_slot(struct etcd_watch_stream *stream);
 
 /* ---- etcd_watch.c --------------------------------------------------------------------------- */
 

@@ -17,12 +17,16 @@ static struct etcd_watcher *find_watcher(const struct etcd_watch_stream *stream,
 
 /* ---- ending --------------------------------------------------------------------------------- */
 
+static void end_catch_up(struct etcd_watch_stream *stream) {
+    etcd_forward_abandon(stream->catch_up);
+    stream->catch_up = NULL;
+    buf_deinit(&stream->page);
+    etcd_flow_release_slot(stream);
+}
+
 void etcd_watcher_free(struct etcd_watcher *watcher) {
     struct etcd_watch_stream *stream = watcher->stream;
-    if (watcher == stream->lagging) {
-        etcd_forward_abandon(stream->catch_up);
-        stream->catch_up = NULL;
-    }
+    if (watcher == stream->lagging) end_catch_up(stream);
     etcd_feed_remove(stream->server->feed, watcher);
     HASH_DEL(stream->watchers, watcher);
     stream->server->feed->watcher_bytes -= size_of_watcher(watcher->cursor.keys);
@@ -180,22 +184,33 @@ static void take_own_page(struct etcd_watcher *watcher, const Cairn__EtcdEvents 
     }
 }
 
-static void on_own_page(void *arg, const struct etcd_reply *reply) {
-    struct etcd_watch_stream *stream = arg;
+static void deliver_own_page(struct etcd_watch_stream *stream) {
     struct arena arena;
     arena_init(&arena, 0);
-    stream->catch_up = NULL;
-    const Cairn__EtcdEvents *page = etcd_events_unpack(reply, &arena);
-    if (page != NULL) {
+    const Cairn__EtcdEvents *page =
+        etcd_events_unpack(&(struct etcd_reply){.response = buf_slice(&stream->page)}, &arena);
+    if (page != NULL)
         take_own_page(stream->lagging, page);
-        etcd_watch_wake(stream);
-    } else {
-        etcd_watch_read_failed(stream, reply->error);
-    }
+    else
+        stream->failure = ETCD_INTERNAL;
     arena_deinit(&arena);
+    end_catch_up(stream);
+    etcd_watch_wake(stream);
 }
 
-void etcd_watcher_catch_up(struct etcd_watch_stream *stream) {
+static void on_own_page(void *arg, const struct etcd_reply *reply) {
+    struct etcd_watch_stream *stream = arg;
+    stream->catch_up = NULL;
+    if (reply->error == ETCD_OK && reply->response.len > 0) {
+        buf_append_slice(&stream->page, reply->response);
+        run_queue_post(&stream->task);
+    } else {
+        end_catch_up(stream);
+        etcd_watch_read_failed(stream, reply->error);
+    }
+}
+
+static void read_own_page(struct etcd_watch_stream *stream) {
     const struct etcd_watcher *watcher = stream->lagging;
     Cairn__EtcdEventsRequest request = CAIRN__ETCD_EVENTS_REQUEST__INIT;
     request.start_revision = watcher->cursor.next_revision;
@@ -204,4 +219,18 @@ void etcd_watcher_catch_up(struct etcd_watch_stream *stream) {
     request.prev_kv = watcher->prev_kv;
     stream->catch_up = etcd_forward_of(stream->server, ETCD_OP_EVENTS, &request.base);
     etcd_forward_start(stream->catch_up, REQUEST_NO_DEADLINE, on_own_page, stream);
+}
+
+void etcd_watcher_catch_up(struct etcd_watch_stream *stream) {
+    struct env *env = stream->server->env;
+    if (stream->lagging == NULL || stream->catch_up != NULL) return;
+    if (!grpc_call_writable(stream->call)) {
+        end_catch_up(stream);
+    } else if (stream->page.len == 0) {
+        if (etcd_flow_acquire_slot(stream)) read_own_page(stream);
+    } else if (etcd_flow_admits(stream->server->feed, stream->page.len)) {
+        deliver_own_page(stream);
+    } else {
+        env_timer_start(env, &stream->step, env_deadline_ns(env, ETCD_FLOW_RETRY_NS));
+    }
 }

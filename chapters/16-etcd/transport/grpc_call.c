@@ -50,6 +50,10 @@ bool grpc_call_congested(const struct grpc_call *call) {
     return call->ops->congested != NULL && call->ops->congested(call);
 }
 
+size_t grpc_call_unsent_bytes(const struct grpc_call *call) {
+    return call->ops->unsent_bytes != NULL ? call->ops->unsent_bytes(call) : 0;
+}
+
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name) {
     return call->ops->metadata(call, name);
 }

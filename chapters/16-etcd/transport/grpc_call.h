@@ -76,7 +76,8 @@ struct grpc_call_ops {
     void (*finish)(struct grpc_call *call, enum grpc_code code, const char *text);
     bool (*writable)(const struct grpc_call *call);
     const char *(*metadata)(const struct grpc_call *call, const char *name);
-    bool (*congested)(const struct grpc_call *call); /* NULL: never */
+    bool (*congested)(const struct grpc_call *call);      /* NULL: never */
+    size_t (*unsent_bytes)(const struct grpc_call *call); /* NULL: none */
 };
 
 /* The transport zeroes `state` and sets the other fields. */
@@ -115,6 +116,8 @@ void grpc_call_finish(struct grpc_call *call, enum grpc_code code, const char *t
 bool grpc_call_writable(const struct grpc_call *call);
 /* The client reads so slowly that more large responses would soon cost it its connection. */
 bool grpc_call_congested(const struct grpc_call *call);
+/* How much of the call's responses waits in the transport's buffers. */
+size_t grpc_call_unsent_bytes(const struct grpc_call *call);
 /* The request metadata with this lower-case name, or NULL. Valid until the call ends. */
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name);
 

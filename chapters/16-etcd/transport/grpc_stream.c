@@ -83,6 +83,10 @@ static bool call_congested(const struct grpc_call *call) {
     return connection->buffered_bytes > (limit - by_others) / 2 + GRPC_WRITABLE_BYTES;
 }
 
+static size_t call_unsent_bytes(const struct grpc_call *call) {
+    return byte_queue_peek(&stream_of(call)->response.data).len;
+}
+
 static size_t status_headers(const struct grpc_stream *stream, nghttp2_nv out[2]) {
     out[0] = http2_header("grpc-status", stream->response.code);
     if (stream->response.text.len == 0) return 1;
@@ -287,7 +291,8 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
                                              .finish = call_finish,
                                              .writable = call_writable,
                                              .metadata = call_metadata,
-                                             .congested = call_congested};
+                                             .congested = call_congested,
+                                             .unsent_bytes = call_unsent_bytes};
     struct grpc_connection *connection = arg;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     struct grpc_stream *stream = MEM_NEW(struct grpc_stream);

@@ -215,6 +215,10 @@ static bool call_writable(const struct grpc_call *call) {
     return stream_writable(exchange_of(call)->http->socket);
 }
 
+static size_t call_unsent_bytes(const struct grpc_call *call) {
+    return stream_pending(exchange_of(call)->http->socket);
+}
+
 static const char *call_metadata(const struct grpc_call *call, const char *name) {
     char header[128];
     if (strcmp(name, "authorization") == 0)
@@ -228,7 +232,8 @@ void rest_call(struct rest_exchange *exchange, const struct grpc_method *method,
     static const struct grpc_call_ops ops = {.send = call_send,
                                              .finish = call_finish,
                                              .writable = call_writable,
-                                             .metadata = call_metadata};
+                                             .metadata = call_metadata,
+                                             .unsent_bytes = call_unsent_bytes};
     exchange->call = (struct grpc_call){.ops = &ops,
                                         .service = exchange->service,
                                         .socket = exchange->http->socket,

@@ -85,6 +85,10 @@ static bool inner_congested(const struct grpc_call *inner) {
     return grpc_call_congested(call_of(inner)->outer);
 }
 
+static size_t inner_unsent_bytes(const struct grpc_call *inner) {
+    return grpc_call_unsent_bytes(call_of(inner)->outer);
+}
+
 static const char *inner_metadata(const struct grpc_call *inner, const char *name) {
     return grpc_call_metadata(call_of(inner)->outer, name);
 }
@@ -198,8 +202,8 @@ static void start_check(struct guarded_call *call, struct slice request) {
 }
 
 static void on_open(struct grpc_call *outer) {
-    static const struct grpc_call_ops ops = {inner_send, inner_finish, inner_writable,
-                                             inner_metadata, inner_congested};
+    static const struct grpc_call_ops ops = {inner_send,     inner_finish,    inner_writable,
+                                             inner_metadata, inner_congested, inner_unsent_bytes};
     struct grpc_guard *guard = outer->service->context;
     size_t index = (size_t)(outer->method - guard->methods);
     struct guarded_call *call = MEM_NEW(struct guarded_call);
