@@ -352,6 +352,7 @@ static void open_placement(struct cairn_node *node) {
                                      .on_hot_key = on_hot_key,
                                      .on_hot_key_arg = node,
                                      .leaders_stay = node->options.leaders_apart};
+    node->range_service.links = node->partial_partition;
     node->node_service = node_service_new(&options, node->rpc_server);
     if (node->options.placed_by_hand) return;
     node->placer = placer_new(&options);

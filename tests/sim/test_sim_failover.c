@@ -172,7 +172,7 @@ TEST("1", 0, requests_on_a_node_that_is_cut_off_do_not_depose_a_healthy_leader) 
     uint64_t term = replica_raft_status(range_of(leader, 7)->replica).term;
     struct cairn_node *node = sim_node(cluster.sim, leader);
     partial_partition_free(node->partial_partition); /* or it would give way of its own accord */
-    node->partial_partition = NULL;
+    node->range_service.links = node->partial_partition = NULL;
     overload_followers();
     sim_cut(cluster.sim, leader, follower(0), true);
 

@@ -311,3 +311,72 @@ TEST("3", 0, a_broken_link_to_a_gateway_node_is_listed_but_moves_no_leader) {
     expect_same_leader(term_before);
     sim_cluster_stop(&cluster);
 }
+
+/* ---- broken links and the placer ------------------------------------------------------------ */
+
+static size_t count_leaderships(uint64_t node) {
+    const struct ranges *ranges = sim_cluster_ranges(&cluster, node);
+    size_t count = 0;
+    for (size_t i = 0; i < ranges_count(ranges); i++)
+        count += replica_raft_status(ranges_at(ranges, i)->replica).role == RAFT_LEADER;
+    return count;
+}
+
+static void start_with_ranges(size_t nodes) {
+    struct sim_client client;
+    TEST_LIMIT(120000);
+    sim_cluster_start(&cluster, &(struct sim_options){.seed = 1}, NODES);
+    for (size_t i = NODES; i < nodes; i++)
+        sim_cluster_restart(&cluster, sim_cluster_add(&cluster));
+    sim_client_init(&client, &cluster);
+    sim_client_surely(&client, "CREATE TABLE t (id int PRIMARY KEY)");
+    sim_client_deinit(&client);
+    for (int i = 0; i < 10; i++) {
+        char key[32];
+        snprintf(key, sizeof key, "/101/1/%d", i);
+        sim_cluster_split(&cluster, 1, key);
+        sim_run(cluster.sim, NS_PER_S / 2);
+    }
+    sim_run(cluster.sim, 40 * NS_PER_S);
+}
+
+static void expect_no_leaders_while_cut(uint64_t a, uint64_t b) {
+    struct sim_client client;
+    sim_client_init(&client, &cluster);
+    assert_true(count_leaderships(a) + count_leaderships(b) > 0);
+    sim_cut(cluster.sim, a, b, true);
+    sim_run(cluster.sim, 25 * NS_PER_S);
+    for (int second = 0; second < 30; second++) {
+        assert_int_equal(0, count_leaderships(a) + count_leaderships(b));
+        assert_int_equal(SIM_OK,
+                         sim_client_run(&client, second % 2 ? a : b, "TABLE t", 10 * NS_PER_S));
+        sim_run(cluster.sim, NS_PER_S);
+    }
+    sim_heal(cluster.sim);
+    sim_run(cluster.sim, 20 * NS_PER_S);
+    assert_true(count_leaderships(a) + count_leaderships(b) > 0);
+    sim_client_deinit(&client);
+    sim_cluster_stop(&cluster);
+}
+
+TEST("3", 0, the_ends_of_a_broken_link_get_no_leaders_back_until_it_heals) {
+    start_with_ranges(5);
+    expect_no_leaders_while_cut(1, cluster.last_machine);
+}
+
+static bool share_a_range(uint64_t a, uint64_t b) {
+    const struct ranges *ranges = sim_cluster_ranges(&cluster, a);
+    for (size_t i = 0; i < ranges_count(ranges); i++)
+        if (ranges_find(sim_cluster_ranges(&cluster, b), ranges_at(ranges, i)->id)) return true;
+    return false;
+}
+
+TEST("3", 0, ends_that_share_no_range_get_no_leaders_back_either) {
+    start_with_ranges(8);
+    uint64_t end = 0, other = 0;
+    for (uint64_t a = cluster.client_machine + 1; a <= cluster.last_machine; a++)
+        for (uint64_t b = 1; b < a; b++)
+            if (b != cluster.client_machine && !share_a_range(a, b)) end = a, other = b;
+    assert_int_not_equal(0, other);
+    expect_no_leaders_while_cut(end, other);
+}

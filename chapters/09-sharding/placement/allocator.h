@@ -49,6 +49,7 @@ struct allocator_node {
     bool alive;
     uint64_t silent_ns;                  /* for how long it has not been alive */
     uint64_t capacity_bytes, used_bytes; /* of its disk; capacity 0: not known */
+    bool has_broken_link;                /* the clients of some node could not use what it leads */
 };
 
 struct allocator_replica {

@@ -73,6 +73,11 @@ struct draft {
     size_t moves, transfers, merges; /* in the plan */
 };
 
+/* Whether a leadership may go to it for balance, or for its region. */
+static inline bool draft_takes_leaders(const struct draft_node *node) {
+    return node->takes && !node->given->has_broken_link;
+}
+
 /* ---- allocator.c ---------------------------------------------------------------------------- */
 
 /* What a replica counts for: its size, and something for being there at all. */

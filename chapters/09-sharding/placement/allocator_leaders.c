@@ -3,6 +3,7 @@
  * In this order, and none undoes what one before it has achieved (invariant 4):
  *  - a range is led from its leader region (allocator_regions.c);
  *  - a node that drains or leaves leads nothing;
+ *  - nor does either end of a broken link, while another voter can lead;
  *  - the shards of a table have different leaders (allocator_families.c);
  *  - the number that a node leads lies in a band around the mean;
  *  - a node with too much load gives some to one with less;
@@ -28,13 +29,18 @@ struct goals {
 
 static uint64_t load_of(const struct draft_range *range) { return range->given->commands_per_s; }
 
+static bool suits(const struct draft_range *range, const struct draft_node *node) {
+    if (range->leader->given->standing != NODE_ACTIVE) return node->takes;
+    return draft_takes_leaders(node) &&
+           (range->leader->given->has_broken_link ||
+            (family_lets_lead(range, node) && region_lets_lead(range, node)));
+}
+
 static bool can_lead(const struct draft_range *range, const struct draft_node *node) {
     for (size_t i = 0; i < range->voter_count; i++)
         if (range->voters[i] == node)
-            return node != range->leader && node->takes && !node->has_busy_clock &&
-                   draft_is_ready(range, i) &&
-                   (range->leader->given->standing != NODE_ACTIVE ||
-                    (family_lets_lead(range, node) && region_lets_lead(range, node)));
+            return node != range->leader && !node->has_busy_clock && draft_is_ready(range, i) &&
+                   suits(range, node);
     return false;
 }
 
@@ -45,12 +51,18 @@ static bool may_give(const struct draft_range *range, const struct draft_node *f
            !draft_is_system(range) && !draft_joins(range);
 }
 
+static bool is_better_heir(const struct draft_node *node, const struct draft_node *other) {
+    if (node->given->has_broken_link != other->given->has_broken_link)
+        return other->given->has_broken_link;
+    return node->leaders < other->leaders;
+}
+
 /* The voter that leads the fewest; NULL: none can take over. */
 static struct draft_node *idlest_heir(const struct draft_range *range) {
     struct draft_node *best = NULL;
     for (size_t i = 0; i < range->voter_count; i++) {
         struct draft_node *node = range->voters[i];
-        if (can_lead(range, node) && (!best || node->leaders < best->leaders)) best = node;
+        if (can_lead(range, node) && (!best || is_better_heir(node, best))) best = node;
     }
     return best;
 }
@@ -66,11 +78,17 @@ static struct draft_range *find_clock(const struct draft *draft) {
 /* `home` gets it if it can; it may be NULL. */
 static void drain_range(struct draft *draft, struct draft_range *range, struct draft_node *home) {
     allocator_lead_from_region(draft, range);
-    if (!range->open || range->leader->given->standing == NODE_ACTIVE) return;
+    if (!range->open) return;
+    const struct allocator_node *from = range->leader->given;
+    if (from->standing == NODE_ACTIVE && !from->has_broken_link) return;
     struct draft_node *heir = home && can_lead(range, home) ? home : idlest_heir(range);
-    if (heir)
-        draft_transfer(draft, range, heir, "node %" PRIu64 " is %s", range->leader->id,
+    if (heir && from->standing == NODE_ACTIVE) {
+        draft_transfer(draft, range, heir, "node %" PRIu64 " has a broken link", from->id);
+        draft->plan->steps[draft->plan->step_count - 1].is_required = true;
+    } else if (heir) {
+        draft_transfer(draft, range, heir, "node %" PRIu64 " is %s", from->id,
                        range->leader->stays ? "draining" : "leaving");
+    }
 }
 
 static void drain(struct draft *draft, struct draft_range *clock, bool colocated) {

@@ -164,6 +164,15 @@ static bool has_storage_trouble(const struct census *census, uint64_t node_id) {
     return false;
 }
 
+/* One end's report is enough, since the other may be out of this node's reach. */
+static bool has_broken_link(const struct census *census, uint64_t node_id) {
+    for (size_t i = 0; i < census->node_count; i++)
+        for (size_t k = 0; k < census->nodes[i].cut_link_count; k++)
+            if (census->nodes[i].id == node_id || census->nodes[i].cut_links[k] == node_id)
+                return true;
+    return false;
+}
+
 static void tell_of_nodes(struct placer *placer, const struct census *census) {
     size_t count;
     const struct node_row *rows = node_roster_rows(placer->options.roster, &count);
@@ -171,6 +180,7 @@ static void tell_of_nodes(struct placer *placer, const struct census *census) {
     for (size_t i = 0; i < count; i++) {
         nodes[i] = placer_see_node(&placer->options, &rows[i]);
         if (rows[i].gateway) continue;
+        nodes[i].has_broken_link = has_broken_link(census, nodes[i].id);
         /* Gossip takes seconds to notice. */
         if (nodes[i].alive && !has_answered(census, nodes[i].id))
             nodes[i].alive = placer->saw_all = false;
@@ -297,6 +307,7 @@ static uint64_t longest_pause_ns(const struct placer *placer) {
     for (size_t i = 0; i < placer->input.node_count; i++) {
         enum node_standing standing = placer->input.nodes[i].standing;
         if (standing == NODE_DRAINING || standing == NODE_LEAVING) watchful = true;
+        if (placer->input.nodes[i].has_broken_link) watchful = true;
         if (!is_in_own_region(&placer->options, placer->input.nodes[i].id)) watchful = true;
     }
     uint64_t pause_ns = PAUSE_WATCHFUL_NS + placer->input.range_count * PAUSE_PER_RANGE_NS;

@@ -4,6 +4,7 @@
 #include "cluster_clock.h"
 #include "feature_level.h"
 #include "mem.h"
+#include "partial_partition.h"
 #include "raft_liveness.h"
 #include "range_splitter.h"
 #include "ranges_internal.h"
@@ -111,6 +112,7 @@ Cairn__RangeReports *range_reports_make(const struct range_service *service,
         page->not_ready = service->not_ready;
         page->n_cut_links =
             replica_set_list_cut_links(service->ranges->options.replicas, arena, &page->cut_links);
+        partial_partition_add_links(service->links, arena, &page->cut_links, &page->n_cut_links);
     }
     if (wish->after == 0 && service->warnings != NULL &&
         has_level(service->ranges, FEATURE_LEVEL_2))

@@ -22,6 +22,8 @@ enum {
     METHOD_RANGE_MOVE = 0x0906
 };
 
+struct partial_partition;
+
 /* Embedded in its owner, as long as the server. */
 struct range_service {
     struct ranges *ranges;
@@ -30,7 +32,8 @@ struct range_service {
     /* Sentences for an operator about this node, in `arena`; returns their number. May be NULL. */
     size_t (*warnings)(void *arg, struct arena *arena, char ***out);
     void *arg;
-    bool not_ready; /* kept current by the owner, for the reports */
+    const struct partial_partition *links; /* for the reports; may be NULL */
+    bool not_ready;                        /* kept current by the owner, for the reports */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
 /* Answers an rpc_call whose reply is nothing or an error. Fits as `done` of a move or a merge. */

@@ -56,7 +56,7 @@ static void spread_leader_of(struct draft *draft, struct draft_range *range) {
     int fewest = range->family[range->leader->index].leaders - 1;
     for (size_t v = 0; v < range->voter_count; v++) {
         struct draft_node *node = range->voters[v];
-        if (!node->takes || range->family[node->index].leaders >= fewest) continue;
+        if (!draft_takes_leaders(node) || range->family[node->index].leaders >= fewest) continue;
         if (!region_lets_lead(range, node)) continue;
         fewest = range->family[node->index].leaders;
         to = node;

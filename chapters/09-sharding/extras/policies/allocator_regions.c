@@ -124,13 +124,13 @@ bool region_lets_lead(const struct draft_range *range, const struct draft_node *
 void allocator_lead_from_region(struct draft *draft, struct draft_range *range) {
     if (!range->leader_region || !range->open || range->given->leave != RANGE_IS_FREE) return;
     if (range->leader->region == range->leader_region &&
-        range->leader->given->standing == NODE_ACTIVE)
+        range->leader->given->standing == NODE_ACTIVE && !range->leader->given->has_broken_link)
         return;
     struct draft_node *best = NULL;
     for (size_t i = 0; i < range->voter_count; i++) {
         struct draft_node *node = range->voters[i];
-        if (node->region == range->leader_region && node->takes && draft_is_ready(range, i) &&
-            (!best || node->leaders < best->leaders))
+        if (node->region == range->leader_region && draft_takes_leaders(node) &&
+            draft_is_ready(range, i) && (!best || node->leaders < best->leaders))
             best = node;
     }
     if (!best) return;

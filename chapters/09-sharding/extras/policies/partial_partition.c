@@ -66,6 +66,19 @@ bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t
                              replica_set_link_is_cut(watch->ranges->options.replicas, node_id));
 }
 
+void partial_partition_add_links(const struct partial_partition *watch, struct arena *arena,
+                                 uint64_t **nodes, size_t *count) {
+    for (size_t i = 0; watch != NULL && i < watch->link_count; i++) {
+        uint64_t node_id = watch->links[i].node_id;
+        if (watch->links[i].checks < CHECKS_UNTIL_BROKEN ||
+            node_roster_is_gateway(watch->roster, node_id) ||
+            replica_set_link_is_cut(watch->ranges->options.replicas, node_id))
+            continue;
+        ARENA_GROW(arena, *nodes, *count);
+        (*nodes)[(*count)++] = node_id;
+    }
+}
+
 /* The first node with a broken link that is no gateway node; 0: there is none. */
 static uint64_t find_unreachable(const struct partial_partition *watch) {
     for (size_t i = 0; i < peers_count(watch->peers); i++) {

@@ -12,7 +12,8 @@
  * it has no replica that could fall behind, and its clients can use another node.
  *
  * The new leader may have a broken link too. So the pause between a node's attempts quadruples
- * until the link has worked for half a minute.
+ * until the link has worked for half a minute. The placer hears of all broken links, and keeps
+ * leaders away from their ends (allocator_leaders.c).
  *
  * Loop only. */
 #ifndef CAIRN_PARTIAL_PARTITION_H
@@ -34,6 +35,10 @@ void partial_partition_free(struct partial_partition *watch); /* NULL is fine */
 
 /* Whether other nodes reach that node and this one does not. False if `watch` is NULL. */
 bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t node_id);
+/* Extends the result of replica_set_list_cut_links by the storage nodes with a broken link that it
+ * misses, because they share no group with this one. No-op if `watch` is NULL. */
+void partial_partition_add_links(const struct partial_partition *watch, struct arena *arena,
+                                 uint64_t **nodes, size_t *count);
 /* The caller has found by other means that the link to that node is broken. NULL is fine. */
 void partial_partition_report(struct partial_partition *watch, uint64_t node_id);
 
