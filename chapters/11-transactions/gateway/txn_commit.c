@@ -9,6 +9,7 @@
 #include "retry.h"
 #include "rpc.h"
 #include "run_queue.h"
+#include "threshold.h"
 #include "txn_internal.h"
 
 #define RETRY_PAUSE_MIN_NS (20 * NS_PER_MS)
@@ -34,6 +35,7 @@ static void cut_into_pieces(struct txn *txn, struct txn_parts *parts) {
         struct slice key = write_iterator_key(&it);
         size_t cost_bytes = write_set_cost_bytes(key.len, write_iterator_version(&it)->value_len);
         if (piece_bytes > 0 && piece_bytes + cost_bytes > txn->manager->options.piece_bytes) {
+            threshold_note(txn->manager->options.env, THRESHOLD_COMMIT_PIECE_BYTES);
             txn_parts_add_border(parts, key);
             txn_let_others_run();
             piece_bytes = 0;
@@ -166,7 +168,7 @@ enum status txn_conclude(struct txn *txn, Cairn__TxnOutcome outcome, hlc_timesta
     case CAIRN__TXN_OUTCOME__TXN_CROWDED:
     case CAIRN__TXN_OUTCOME__TXN_ABANDONED:
         if (key.len > 0) txn->lock_log.contended = arena_dup_slice(&txn->arena, key);
-        return error_set(error, STATUS_CONFLICT, "concurrent transactions were in the way");
+        return error_set(error, STATUS_CONFLICT, "conflict with concurrent transactions");
     case CAIRN__TXN_OUTCOME__TXN_FORGOTTEN:
         return txn_unknown_outcome(txn, error, "its record is gone");
     default:
@@ -302,7 +304,8 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
         count_outcome(txn->manager, status);
         if (status == STATUS_OK) forget_released(txn, &parts);
         if (status != STATUS_WRONG_RANGE) return status;
-        return error_set(error, STATUS_UNAVAILABLE, "its ranges are being split all the time");
+        return error_set(error, STATUS_UNAVAILABLE,
+                         "its ranges were split repeatedly during the commit");
     }
 }
 

@@ -36,6 +36,13 @@ static const char *foreign_type(const char *name) {
     return NULL;
 }
 
+static enum status check_schema(struct binder *binder, const char *schema) {
+    struct slice quoted = slice_of_string(sql_quote_name(binder->arena, schema));
+    struct sql_datum name = sql_datum_text(SQL_TEXT, quoted), oid = {.type = SQL_REGNAMESPACE};
+    return sql_object_ask(binder->build->objects, SQL_ASK_OID, &name, 1, binder->arena, &oid,
+                          binder->error);
+}
+
 /* No schema but pg_catalog has built-in types and functions: a name in another one is looked up
  * with its schema, and not found. 3F000 if there is no such schema. */
 enum status bind_qualify(struct binder *binder, const char *schema, int position,
@@ -46,6 +53,7 @@ enum status bind_qualify(struct binder *binder, const char *schema, int position
     *name = arena_printf(binder->arena, "%s.%s", schema, *name);
     if (strcmp(schema, "public") == 0 || strcmp(schema, "information_schema") == 0)
         return STATUS_OK;
+    if (!catalog && binder->build->objects) return check_schema(binder, schema);
     enum status status = STATUS_NOT_FOUND;
     if (catalog != NULL)
         status = catalog->find_table(catalog->context, "", schema, &found, binder->error);
@@ -329,12 +337,20 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     return bind_check_rows(binder, *out);
 }
 
+/* The domain that all the values have, or 0. */
+static uint32_t common_domain(struct sql_expr *const *values, size_t count) {
+    for (size_t i = 1; i < count; i++)
+        if (values[i]->domain != values[0]->domain) return 0;
+    return values[0]->domain;
+}
+
 static enum status bind_conditional(struct binder *binder, const struct ast_expr *expr,
                                     struct sql_expr **args, struct sql_expr **out) {
     static const struct sql_call_options none = {0};
     const char *name = bind_output_name(expr);
     TRY(sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
                            none, expr->position, out, binder->error));
+    if (expr->kind != AST_NULLIF) (*out)->domain = common_domain(args, expr->args.count);
     if (expr->kind != AST_COALESCE) return STATUS_OK;
     return bind_refuse_rows(binder, *out, "set-returning functions are not allowed in COALESCE");
 }
@@ -383,6 +399,8 @@ static enum status bind_case(struct binder *binder, const struct ast_expr *expr,
     if (expr->else_result != NULL) TRY(bind_expr(binder, expr->else_result, &otherwise));
     TRY(sql_build_case(binder->build, operand, whens, thens, count, otherwise, expr->position, out,
                        binder->error));
+    if (otherwise && otherwise->domain == common_domain(thens, count))
+        (*out)->domain = otherwise->domain;
     TRY(check_size(binder, *out, expr->position));
     return bind_refuse_rows(binder, *out, "set-returning functions are not allowed in CASE");
 }

@@ -167,7 +167,7 @@ static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
                 "cannot change collation of view column \"%s\" from \"%s\" to \"%s\"", was->name,
                 sql_collation_name(had), sql_collation_name(has));
         }
-        /* Losing a domain is allowed: in a dump, PostgreSQL declares one for COALESCE and CASE. */
+        /* Losing a domain is allowed: PostgreSQL's dumps declare one for more expressions. */
         if (is->domain != 0 && is->domain != was->domain)
             return sql_error_set(ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
                                  "cannot change data type of view column \"%s\" to %s", was->name,

@@ -10,6 +10,7 @@
 #include "grpc_server_internal.h"
 #include "grpc_wire.h"
 #include "mem.h"
+#include "threshold.h"
 
 /* A call moves forward only, and may skip to CALL_FINISHED. */
 enum call_state {
@@ -66,8 +67,13 @@ static void account(struct grpc_stream *stream) {
 
 static bool call_writable(const struct grpc_call *call) {
     const struct grpc_stream *stream = stream_of(call);
-    return !stream->connection->failed &&
-           byte_queue_peek(&stream->response.data).len < GRPC_WRITABLE_BYTES;
+    if (stream->connection->failed) return false;
+    const struct env *env = stream->connection->server->options.env;
+    if (byte_queue_peek(&stream->response.data).len <
+        threshold_value(env, THRESHOLD_GRPC_WRITABLE_BYTES, GRPC_WRITABLE_BYTES))
+        return true;
+    threshold_note(env, THRESHOLD_GRPC_WRITABLE_BYTES);
+    return false;
 }
 
 static bool call_congested(const struct grpc_call *call) {
@@ -75,6 +81,10 @@ static bool call_congested(const struct grpc_call *call) {
     size_t limit = connection->server->options.max_buffered_bytes;
     size_t by_others = connection->server->buffered_bytes - connection->buffered_bytes;
     return connection->buffered_bytes > (limit - by_others) / 2 + GRPC_WRITABLE_BYTES;
+}
+
+static size_t call_unsent_bytes(const struct grpc_call *call) {
+    return byte_queue_peek(&stream_of(call)->response.data).len;
 }
 
 static size_t status_headers(const struct grpc_stream *stream, nghttp2_nv out[2]) {
@@ -281,7 +291,8 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
                                              .finish = call_finish,
                                              .writable = call_writable,
                                              .metadata = call_metadata,
-                                             .congested = call_congested};
+                                             .congested = call_congested,
+                                             .unsent_bytes = call_unsent_bytes};
     struct grpc_connection *connection = arg;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     struct grpc_stream *stream = MEM_NEW(struct grpc_stream);

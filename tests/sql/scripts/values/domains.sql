@@ -10,6 +10,7 @@ CREATE DOMAIN never int CHECK ('false');
 -- Casts
 SELECT 5::percent + 100, '7'::percent, percent '8', 9.6::percent, NULL::percent, 'abcd'::code, 1.239::price, ('{1,2}'::pair)[2], 1::anything;
 SELECT pg_typeof(5::percent), pg_typeof(5::percent + 1), pg_typeof(5::percent::int), pg_typeof((SELECT 'a'::code));
+SELECT pg_typeof(coalesce(p, p)), pg_typeof(greatest(p, 101)), pg_typeof(CASE WHEN p > 0 THEN p ELSE p END), pg_typeof(nullif(p, p)) FROM (SELECT 1::percent p) t;
 SELECT 101::percent;
 SELECT NULL::code;
 SELECT 'A'::code;
@@ -142,5 +143,30 @@ CREATE TRIGGER shift BEFORE INSERT ON alike FOR EACH ROW EXECUTE FUNCTION shift(
 INSERT INTO alike VALUES (120);
 INSERT INTO alike VALUES (20);
 INSERT INTO alike VALUES (70) RETURNING a;
+-- Outputs, rows and procedures
+CREATE FUNCTION one_out(x int, OUT y required) LANGUAGE plpgsql AS 'BEGIN IF x > 0 THEN y := x; END IF; END';
+SELECT one_out(0), one_out(1), pg_typeof(one_out(1));
+SELECT one_out(10);
+CREATE FUNCTION two_out(x int, OUT y percent, OUT z price) LANGUAGE sql AS 'SELECT x, x / 3.0';
+SELECT *, pg_typeof(z) FROM two_out(1);
+SELECT * FROM two_out(101);
+CREATE FUNCTION up_to(n int) RETURNS SETOF percent LANGUAGE sql AS 'SELECT generate_series(99, n)';
+SELECT p, pg_typeof(p) FROM up_to(100) p;
+SELECT up_to(101);
+CREATE FUNCTION next_one(n int) RETURNS SETOF required LANGUAGE plpgsql AS 'BEGIN RETURN NEXT 1; RETURN NEXT n; END';
+SELECT next_one(2);
+SELECT next_one(NULL);
+CREATE FUNCTION listed(n int) RETURNS TABLE (x code) LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY TABLE padded; x := chr(n); RETURN NEXT; END $$;
+SELECT * FROM listed(97);
+SELECT * FROM listed(65);
+CREATE FUNCTION children(n int) RETURNS SETOF child LANGUAGE sql AS 'SELECT 1, n';
+SELECT * FROM children(100);
+SELECT * FROM children(101);
+CREATE PROCEDURE raise_by(INOUT p percent, step required, OUT c code) LANGUAGE plpgsql AS $$ BEGIN p := p + step; c := 'ok'; END $$;
+CALL raise_by(1, 2, 'a');
+CALL raise_by(99, 2, 'a');
+CALL raise_by(1, NULL, 'a');
+DO $$ DECLARE v required := 9; c text := 'a'; BEGIN CALL raise_by(v, 1, c); END $$;
+SELECT pg_get_function_arguments(oid), pg_get_function_result(oid) FROM pg_proc WHERE proname IN ('one_out', 'up_to', 'listed', 'raise_by') ORDER BY proname;
 SET client_min_messages = warning;
 DROP DOMAIN percent, code, price, pair, inverse, anything, never, required, ticket CASCADE;
