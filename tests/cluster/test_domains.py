@@ -23,7 +23,8 @@ def statements_follow_a_domain_that_another_node_replaces():
         admin.run("DROP DOMAIN small; CREATE DOMAIN small int CHECK (VALUE < 5); ALTER TABLE t ALTER a TYPE small")
         equal("23514", error_of(user.execute, "add", "7").sqlstate)
         equal("23514", error_of(user.execute, "cast", "7").sqlstate)
-        admin.run("DROP TABLE t; DROP DOMAIN small; CREATE DOMAIN small int")
+        admin.run("ALTER TABLE t ALTER a TYPE int; DROP DOMAIN small; CREATE DOMAIN small int")
+        user.execute("add", "7")
         equal("7", user.execute("cast", "7").value)
 
         user.run("BEGIN; CREATE TABLE u (a small)")

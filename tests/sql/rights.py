@@ -20,7 +20,8 @@ from seeded import compare, shorten
 
 OWNED = """SELECT relname, relowner FROM pg_class WHERE relnamespace = 'own'::regnamespace AND relkind <> 'i'
     UNION ALL SELECT proname, proowner FROM pg_proc WHERE pronamespace = 'own'::regnamespace
-    UNION ALL SELECT typname, typowner FROM pg_type WHERE typnamespace = 'own'::regnamespace AND typtype IN ('e', 'd')"""
+    UNION ALL SELECT typname, typowner FROM pg_type WHERE typnamespace = 'own'::regnamespace
+        AND typtype IN ('e', 'd')"""
 TABLES = "SELECT oid::regclass FROM pg_class WHERE relnamespace = 'own'::regnamespace AND relkind IN ('r', 'm')"
 
 

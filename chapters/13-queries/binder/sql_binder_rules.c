@@ -91,7 +91,7 @@ enum status sql_bind_rules(struct arena *arena, struct sql_table *table, struct 
         TRY(bind_qualify_uuid_calls(arena, table, &checks[i].text, error));
         TRY(sql_bind_table_expr(arena, table, checks[i].text, "check constraints", &condition,
                                 error));
-        if (table->kind == AST_DOMAIN)
+        if (condition->type == SQL_UNKNOWN) /* CHECK ('false') */
             TRY(sql_build_boolean(&(struct sql_build){.arena = arena}, condition, "CHECK",
                                   &condition, error));
         checks[i].bound = condition;

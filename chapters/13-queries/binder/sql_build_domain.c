@@ -1,7 +1,7 @@
 /* sql_build_domain.c - the expression that checks values as they enter a domain.
  *
- * It is a call, whose second argument is a constant with the address of the domain's descriptor. The
- * descriptor lives as long as the expression. No statement can name the function, and the call is
+ * It is a call, whose second argument is a constant with the address of the domain's descriptor.
+ * That lives as long as the expression. No statement can name the function, and the call is
  * neither folded nor sent to another node. */
 #include "sql_domain.h"
 
@@ -21,6 +21,7 @@ static enum status refuse(const struct sql_table *domain, const struct sql_table
     else
         (void)sql_error_set(error, SQLSTATE_NOT_NULL_VIOLATION,
                             "domain %s does not allow null values", name);
+    if (!error) return STATUS_INVALID;
     sql_error_blame_schema(error, domain->schema);
     sql_error_blame(error, "", "", check ? check->name : "");
     error->cause = CAUSE_NONE; /* it is not about a row of a table */
@@ -28,7 +29,7 @@ static enum status refuse(const struct sql_table *domain, const struct sql_table
     return STATUS_INVALID;
 }
 
-/* After a violation only the rows before it are checked further, so the first bad row is reported. */
+/* After a violation only earlier rows are checked further, so the first bad row is reported. */
 static enum status check_values(struct sql_eval_context *context,
                                 const struct sql_column *const *args, struct sql_selection rows,
                                 struct sql_column *out, struct sql_error *error) {

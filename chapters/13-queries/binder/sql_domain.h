@@ -30,14 +30,14 @@ static inline uint32_t sql_result_oid(const RoutineDescriptor *routine) {
     return sql_declared_oid(routine->result_oid, routine->result_domain_oid);
 }
 
-/* As sql_bind_type. For a domain, *out is the base type and *domain its OID; otherwise that is 0. */
+/* As sql_bind_type. For a domain, *out is the base type and *domain its OID, else 0. */
 enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,
                                    struct sql_typed *out, uint32_t *domain,
                                    struct sql_error *error) MUST_CHECK;
 /* Gives the descriptor of a new domain, which has its name and hidden key, the rest. */
 enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
                             struct sql_table *domain, struct sql_error *error) MUST_CHECK;
-/* A parameter that was declared with a domain gets the base type, and is checked where it is used. */
+/* A parameter declared with a domain gets the base type, and is checked where it is used. */
 enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *error) MUST_CHECK;
 
 /* Makes *value, which has the base type, a value of the domain: evaluating it applies the modifier,

@@ -94,7 +94,7 @@ enum status pl_find_field(struct pl_frame *frame, const struct pl_variable *reco
 /* By an assignment cast, or else through text. The result may borrow from the value. */
 enum status pl_convert(struct pl_frame *frame, struct sql_typed type,
                        struct sql_datum *value) MUST_CHECK;
-/* For a value of the base type: applies the domain's modifier and constraints. `domain` may be 0. */
+/* Applies the modifier and constraints of a domain, which may be 0, to a value of its base type. */
 enum status pl_check_domain(struct pl_frame *frame, uint32_t domain,
                             struct sql_datum *value) MUST_CHECK;
 /* Gives the variable its type and its initial value. */
