@@ -49,20 +49,30 @@ enum status sql_build_enum_literal(struct sql_build *build, const struct sql_exp
     return STATUS_OK;
 }
 
+/* With its schema, unless the search path finds it. */
+static enum status name_domain(struct sql_build *build, uint32_t oid, struct slice *out,
+                               struct sql_error *error) {
+    const struct sql_enum *domain, *found;
+    TRY(sql_build_find_enum(build, (struct sql_enum_key){.type = oid}, &domain, error));
+    enum status status =
+        sql_build_find_enum(build, (struct sql_enum_key){.name = domain->name}, &found, error);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    bool visible = status == STATUS_OK && found->type == domain->type;
+    *out = slice_of_string(
+        sql_quote_qualified(build->arena, visible ? NULL : domain->schema, domain->name));
+    return STATUS_OK;
+}
+
 enum status sql_build_enum_call(struct sql_build *build, struct slice name, struct sql_expr **args,
                                 uint32_t arg_count, int position, struct sql_expr **out,
                                 struct sql_error *error) {
     if (arg_count == 0 || arg_count > 2) return STATUS_NOT_FOUND;
     struct sql_expr *last = args[arg_count - 1];
     enum sql_type type = args[0]->type == SQL_UNKNOWN ? last->type : args[0]->type;
-    enum sql_type declared = last->domain ? last->domain : type;
-    if (sql_type_enum(declared) && arg_count == 1 &&
+    if ((sql_type_enum(type) || last->domain) && arg_count == 1 &&
         slice_equal(name, SLICE_LITERAL("pg_typeof"))) {
-        const struct sql_enum *domain; /* if this fails, a function binds again with the catalog */
-        if (last->domain)
-            TRY(sql_build_find_enum(build, (struct sql_enum_key){.type = declared}, &domain,
-                                    error));
-        struct slice text = slice_of_string(sql_build_type_name(build, declared));
+        struct slice text = slice_of_string(sql_build_type_name(build, type));
+        if (last->domain) TRY(name_domain(build, last->domain, &text, error));
         struct sql_expr *format[] = {sql_build_string(build, SLICE_LITERAL("%s"), position),
                                      sql_build_string(build, text, position), last};
         /* The unused argument stays, because it may be an aggregate or return a set. */

@@ -166,7 +166,7 @@ CREATE PROCEDURE raise_by(INOUT p percent, step required, OUT c code) LANGUAGE p
 CALL raise_by(1, 2, 'a');
 CALL raise_by(99, 2, 'a');
 CALL raise_by(1, NULL, 'a');
-DO $$ DECLARE v required := 9; c text := 'a'; BEGIN CALL raise_by(v, 1, c); END $$;
+DO $$ DECLARE v percent := 9; c code := 'a'; BEGIN CALL raise_by(v, 1, c); RAISE NOTICE '% %', v, c; END $$;
 SELECT pg_get_function_arguments(oid), pg_get_function_result(oid) FROM pg_proc WHERE proname IN ('one_out', 'up_to', 'listed', 'raise_by') ORDER BY proname;
 SET client_min_messages = warning;
 DROP DOMAIN percent, code, price, pair, inverse, anything, never, required, ticket CASCADE;
