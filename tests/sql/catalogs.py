@@ -68,6 +68,7 @@ KEYS = {"pg_depend": "objid objsubid refobjid refobjsubid classid", "pg_shdepend
         "routine_privileges": "routine_schema routine_name grantee", "referential_constraints": "constraint_name"}
 # PostgreSQL's trees are compared as the SQL that they stand for.
 TREES = {"adbin": "pg_get_expr(adbin, adrelid)", "conbin": "pg_get_expr(conbin, conrelid)",
+         "typdefaultbin": "pg_get_expr(typdefaultbin, 0)",
          "indexprs": "pg_get_expr(indexprs, indrelid)", "indpred": "pg_get_expr(indpred, indrelid)",
          "proargdefaults": "pg_get_expr(proargdefaults, 0)", "prosqlbody": "prosqlbody IS NULL",
          "tgqual": "tgqual IS NULL",
