@@ -90,7 +90,11 @@ enum ast_table_lock {
     AST_LOCK_SHARE,
     AST_LOCK_SHARE_ROW_EXCLUSIVE,
     AST_LOCK_EXCLUSIVE,
-    AST_LOCK_ACCESS_EXCLUSIVE
+    AST_LOCK_ACCESS_EXCLUSIVE,
+    /* No statement names these two. They act as ROW SHARE and EXCLUSIVE, but are compatible. */
+    AST_LOCK_KEY_CHECK,
+    AST_LOCK_NO_KEY_EXCLUSIVE,
+    AST_LOCK_LAST = AST_LOCK_NO_KEY_EXCLUSIVE
 };
 
 /* VACUUM, ANALYZE, CLUSTER without a table, LOCK TABLE, SET CONSTRAINTS. */

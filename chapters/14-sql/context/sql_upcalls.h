@@ -75,7 +75,7 @@ struct sql_lock_upcalls {
     /* The statement is about to update or delete so many more rows. CONFLICT: it will be repeated
      * with a table lock (sql_escalation.h). */
     enum status (*note_rows)(struct sql_context *context, const struct sql_table *table,
-                             uint64_t rows, struct sql_error *error);
+                             uint64_t rows, bool removes_keys, struct sql_error *error);
 };
 
 struct sql_node_upcalls {

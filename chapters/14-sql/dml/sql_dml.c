@@ -18,6 +18,7 @@
 #include "sql_inverted.h"
 #include "sql_moves.h"
 #include "sql_references.h"
+#include "sql_write_scope.h"
 #include "txn_locks.h"
 
 static bool is_interleaved(const struct dml *dml) {
@@ -50,17 +51,19 @@ static enum status check_calls(const struct dml *dml, struct sql_error *error) {
     return STATUS_OK;
 }
 
-static enum status for_each_batch(struct dml *dml, take_batch take, bool locks_rows,
+static enum status for_each_batch(struct dml *dml, take_batch take, const struct sql_plan *plan,
                                   struct sql_error *error) {
     struct sql_eval_context eval = sql_run_eval_context(dml->context, dml->request, &dml->scratch);
     eval.subqueries = sql_run_subqueries(dml->run);
+    bool locks_rows = plan->kind != SQL_PLAN_INSERT || plan->write.conflict != NULL;
     for (bool first = true;; first = false) {
         const struct sql_batch *batch;
         TRY(sql_run_next(dml->run, 0, &batch, error));
         if (sql_batch_rows(batch) == 0) return STATUS_OK;
         if (locks_rows)
             TRY(dml->context->upcalls->lock.note_rows(dml->context, dml->plan->table,
-                                                      sql_batch_rows(batch), error));
+                                                      sql_batch_rows(batch),
+                                                      sql_write_removes_keys(plan), error));
         arena_reset(&dml->scratch);
         sql_returning_begin(&dml->returning, &dml->scratch, batch);
         if (first) TRY(check_calls(dml, error));
@@ -317,8 +320,7 @@ static enum status write_rows(struct dml *dml, const struct sql_plan *plan,
                                                       : delete_batch;
     struct sql_profile *profile = dml->request->profile;
     uint64_t start_ns = profile ? profile->now_ns(profile->arg) : 0;
-    bool locks_rows = plan->kind != SQL_PLAN_INSERT || plan->write.conflict != NULL;
-    TRY(for_each_batch(dml, take, locks_rows, error));
+    TRY(for_each_batch(dml, take, plan, error));
     TRY(sql_row_writer_flush(&dml->writer, error));
     if (!profile) return STATUS_OK;
     struct sql_measure *measure = sql_profile_of(profile, plan);

@@ -136,7 +136,7 @@ enum status sql_references_new(struct sql_context *context, const struct sql_tab
 static enum status lock_other(struct sql_context *context, const struct reference *item,
                               struct sql_error *error) {
     return sql_lock_table(context, item->from_parent ? item->child : item->parent,
-                          AST_LOCK_ROW_SHARE, error);
+                          AST_LOCK_KEY_CHECK, error);
 }
 
 enum status sql_references_prepare(struct sql_context *context, const struct sql_table *table,

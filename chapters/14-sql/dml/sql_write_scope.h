@@ -11,5 +11,7 @@
 /* `key` is one of the written table's. */
 bool sql_write_may_need_parent(const struct sql_plan *plan, const struct sql_foreign_key *key);
 bool sql_write_may_affect_children(const struct sql_plan *plan);
+/* Whether it deletes rows or assigns to a unique column. Triggers are not considered. */
+bool sql_write_removes_keys(const struct sql_plan *plan);
 
 #endif

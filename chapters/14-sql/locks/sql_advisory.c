@@ -72,7 +72,7 @@ static struct sql_table_claims copy_others(const struct advisory_lock *lock, str
         uint8_t mode = get_u8(&reader);
         bool mine = owner == lock->owner, same = mine && mode == lock->mode;
         *found |= same;
-        if (until_ns < hlc_to_wall_ns(now) || same || mode > AST_LOCK_ACCESS_EXCLUSIVE) continue;
+        if (until_ns < hlc_to_wall_ns(now) || same || mode > AST_LOCK_LAST) continue;
         *(mine ? &modes.own : &modes.others) |= 1U << mode;
         put_u64be(out, owner);
         put_u64be(out, until_ns);
@@ -537,6 +537,16 @@ enum status sql_advisory_claim(struct sql_session *session, uint64_t table_id,
     TRY(take(session, &wanted, SQL_LOCK_TRY | SQL_LOCK_TRANSACTION, &taken, error));
     *got = taken;
     return STATUS_OK;
+}
+
+void sql_advisory_release_claim(struct sql_session *session, uint64_t table_id,
+                                enum ast_table_lock mode) {
+    struct advisory_lock like = {
+        .class = SQL_ADVISORY_TABLE_CLAIMS, .key = table_id, .mode = (uint8_t)mode};
+    struct advisory_lock *claim = find(session, &like);
+    if (!claim) return;
+    claim->session = NULL;
+    co_wake(session->context.server->advisory->co);
 }
 
 bool sql_advisory_has_room_for_claim(const struct sql_server *server) {

@@ -74,6 +74,9 @@ enum status sql_advisory_read_claims(struct sql_session *session, uint64_t table
 enum status sql_advisory_claim(struct sql_session *session, uint64_t table_id,
                                enum ast_table_lock mode, unsigned blockers, bool *got,
                                struct sql_error *error) MUST_CHECK;
+/* Releases a claim before its transaction ends. Never suspends. */
+void sql_advisory_release_claim(struct sql_session *session, uint64_t table_id,
+                                enum ast_table_lock mode);
 /* Does the node keep claims, and fewer than its limit? Never suspends. */
 bool sql_advisory_has_room_for_claim(const struct sql_server *server);
 /* May the lease of one of the session's claims have run out? Never suspends. */

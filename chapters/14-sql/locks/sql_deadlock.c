@@ -3,6 +3,7 @@
 
 #include "codec.h"
 #include "rpc.h"
+#include "sql_activity_service.h"
 #include "sql_advisory.h"
 #include "sql_locks.h"
 #include "sql_table_locks.h"
@@ -45,8 +46,10 @@ static uint64_t add_wait(uint64_t path, const Cairn__SessionActivity *session) {
     return checksum64(slice_of(wait, sizeof wait), path) | 1;
 }
 
-/* Breadth first. Returns the fingerprint of a cycle through `start`; 0 if there is none. */
-static uint64_t find_cycle(const struct sql_locks *locks, size_t start, struct arena *arena) {
+/* Breadth first. Returns the fingerprint of a cycle through `start`; 0 if there is none.
+ * In the cycle, session waiters[i] waits for session i. */
+static uint64_t find_cycle(const struct sql_locks *locks, size_t start, size_t *waiters,
+                           struct arena *arena) {
     uint64_t *paths = ARENA_ARRAY(arena, uint64_t, locks->session_count);
     size_t *queue = ARENA_ARRAY(arena, size_t, locks->session_count);
     size_t *blockers = ARENA_ARRAY(arena, size_t, locks->session_count);
@@ -55,6 +58,7 @@ static uint64_t find_cycle(const struct sql_locks *locks, size_t start, struct a
         size_t waiter = queue[head], count = sql_locks_blockers(locks, waiter, blockers);
         for (size_t i = 0; i < count; i++) {
             size_t next = blockers[i];
+            if (paths[next] == 0) waiters[next] = waiter;
             if (next == start) return paths[waiter];
             if (paths[next] != 0 ||
                 is_later_searcher(locks->sessions[next], locks->sessions[start]))
@@ -66,8 +70,24 @@ static uint64_t find_cycle(const struct sql_locks *locks, size_t start, struct a
     return 0;
 }
 
-/* A search that fails finds nothing, and is repeated later. */
-static uint64_t search_cluster(struct sql_session *session) {
+/* Breaks the cycle without a victim, if an escalated lock is part of it. */
+static bool release_escalated(struct sql_context *context, const struct sql_locks *locks,
+                              size_t start, const size_t *waiters) {
+    size_t holder = start;
+    do {
+        const Cairn__SessionTableLock *wanted =
+            locks->sessions[waiters[holder]]->locks->table_wanted;
+        if (wanted &&
+            sql_activity_release_escalated(context, locks->sessions[holder]->pid, wanted->table_id))
+            return true;
+        holder = waiters[holder];
+    } while (holder != start);
+    return false;
+}
+
+/* A search that fails returns 0, and is repeated later. So does one that finds the cycle
+ * `previous` again and breaks it. */
+static uint64_t search_cluster(struct sql_session *session, uint64_t previous) {
     struct arena arena;
     struct sql_locks locks;
     struct sql_error ignored;
@@ -79,7 +99,11 @@ static uint64_t search_cluster(struct sql_session *session) {
     if (may_block_others &&
         sql_locks_collect(&session->context, true, &arena, &locks, &ignored) == STATUS_OK) {
         size_t start = sql_locks_find(&locks, session->context.pid);
-        if (start < locks.session_count) cycle = find_cycle(&locks, start, &arena);
+        size_t *waiters = ARENA_ARRAY(&arena, size_t, locks.session_count);
+        if (start < locks.session_count) cycle = find_cycle(&locks, start, waiters, &arena);
+        if (cycle != 0 && cycle == previous &&
+            release_escalated(&session->context, &locks, start, waiters))
+            cycle = 0;
     }
     arena_deinit(&arena);
     return cycle;
@@ -87,7 +111,7 @@ static uint64_t search_cluster(struct sql_session *session) {
 
 /* The edges of one search may never have existed together. Those that two searches find did. */
 enum status sql_locks_check_deadlock(struct sql_session *session, struct sql_error *error) {
-    uint64_t cycle = search_cluster(session);
-    if (cycle == 0 || search_cluster(session) != cycle) return STATUS_OK;
+    uint64_t cycle = search_cluster(session, 0);
+    if (cycle == 0 || search_cluster(session, cycle) != cycle) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected");
 }

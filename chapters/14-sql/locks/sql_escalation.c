@@ -1,10 +1,17 @@
 /* sql_escalation.c - see the header. */
 #include "sql_escalation.h"
 
-#include "codec.h"
+#include "co.h"
+#include "retry.h"
+#include "sql_activity_service.h"
+#include "sql_locks.h"
 #include "sql_table_locks.h"
 #include "threshold.h"
-#include "txn_marker.h"
+
+#define SHORT_WAIT_NS (200 * NS_PER_MS)
+#define LONG_WAIT_NS (5 * NS_PER_S)
+#define PAUSE_MIN_NS (2 * NS_PER_MS)
+#define PAUSE_MAX_NS (100 * NS_PER_MS)
 
 enum {
     FEW_ROWS = 1000,      /* a statement with fewer of a table never locks it */
@@ -41,7 +48,7 @@ void sql_escalation_begin_statement(struct sql_context *context, bool may_interr
     struct sql_escalation *escalation = escalation_of(context);
     bool is_first = context->txn == NULL || context->statements_done == 0;
     escalation->earlier_rows = is_first ? 0 : count_rows(escalation);
-    /* If the lock was refused, the following statements do not all wait for it again. */
+    /* If the lock was refused or released, the following statements do not all ask again. */
     for (size_t i = 0; i < escalation->table_count; i++)
         if (escalation->tables[i].state == SQL_HAS_ASKED) escalation->earlier_rows = 0;
     escalation->table_count = 0;
@@ -67,37 +74,77 @@ bool sql_escalation_is_large(const struct sql_context *context) {
     return count_rows(escalation_of(context)) >= 10 * few_rows(context);
 }
 
-enum status sql_escalation_lock_table(struct sql_context *context, const struct sql_table *table,
-                                      enum ast_table_lock mode, struct sql_error *error) {
-    struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
-    if (changed != NULL && changed->state == SQL_WANTS_TABLE) {
-        changed->state = SQL_HAS_ASKED;
-        threshold_note(context->server->options.env, THRESHOLD_ESCALATION_FEW_ROWS);
-        TRY(sql_table_locks_exclude_writers(context, table, error));
+/* Announces the lock. WOULD_BLOCK if another transaction can still write the table. */
+static enum status poll_writers(struct sql_context *context, uint64_t table_id, bool skips_blocked,
+                                struct sql_error *error) {
+    struct arena arena;
+    Cairn__SessionList list;
+    bool all_answered;
+    arena_init_from(&arena, &context->memory);
+    enum status status =
+        sql_activity_announce(context, table_id, &arena, &list, &all_answered, error);
+    for (size_t i = 0; status == STATUS_OK && i < list.n_sessions; i++) {
+        const Cairn__SessionLocks *locks = list.sessions[i]->locks;
+        if (!locks || list.sessions[i]->pid == context->pid) continue;
+        if (skips_blocked && (locks->wait_number != 0 || locks->table_wanted)) continue;
+        if (sql_locks_hold_against(locks, table_id, AST_LOCK_NO_KEY_EXCLUSIVE, true))
+            status = STATUS_WOULD_BLOCK;
     }
-    return sql_table_locks_take(context, table, mode, error);
+    arena_deinit(&arena);
+    return status;
 }
 
-/* Takes the table lock in the middle of the statement. That is as good as a repetition, unless
- * another transaction has written a row since the snapshot: then CONFLICT. */
+/* Takes the lock, and gives earlier writers up to `wait_ns` to finish. Those that wait for a lock
+ * get only a short time, because it is probably one of this transaction's. */
+static enum status escalate(struct sql_context *context, const struct sql_table *table,
+                            uint64_t wait_ns, bool *taken, struct sql_error *error) {
+    struct env *env = context->server->options.env;
+    struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
+    enum ast_table_lock mode =
+        changed->removes_keys ? AST_LOCK_EXCLUSIVE : AST_LOCK_NO_KEY_EXCLUSIVE;
+    changed->state = SQL_HAS_ASKED;
+    TRY(sql_table_locks_escalate(context, table, mode, taken, error));
+    if (!*taken) return STATUS_OK;
+    if (context->lock_timeout_ns > 0 && context->lock_timeout_ns < wait_ns)
+        wait_ns = context->lock_timeout_ns;
+    uint64_t start_ns = env_now_ns(env);
+    for (unsigned polls = 0;; polls++) {
+        uint64_t waited_ns = env_now_ns(env) - start_ns;
+        enum status status = poll_writers(context, table->id, waited_ns >= SHORT_WAIT_NS, error);
+        if (status != STATUS_WOULD_BLOCK) return status;
+        if (waited_ns >= wait_ns) return STATUS_OK;
+        uint64_t pause_ns =
+            backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, polls);
+        if (co_sleep(env, pause_ns) != STATUS_OK)
+            return sql_error_from_status(error, STATUS_CANCELLED);
+        sql_statement_go_on(context);
+    }
+}
+
+enum status sql_escalation_lock_table(struct sql_context *context, const struct sql_table *table,
+                                      enum ast_table_lock mode, struct sql_error *error) {
+    TRY(sql_table_locks_take(context, table, mode, error));
+    const struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
+    if (!changed || changed->state != SQL_WANTS_TABLE || mode != AST_LOCK_ROW_EXCLUSIVE)
+        return STATUS_OK;
+    bool taken;
+    threshold_note(context->server->options.env, THRESHOLD_ESCALATION_FEW_ROWS);
+    TRY(escalate(context, table, LONG_WAIT_NS, &taken, error));
+    return taken ? sql_table_locks_catch_up(context, error) : STATUS_OK;
+}
+
+/* In the middle of the statement, whose rows so far are locked. At SERIALIZABLE, a row that an
+ * earlier writer inserts among them is a conflict too. It must be found before the statement ends. */
 static enum status lock_in_place(struct sql_context *context, const struct sql_table *table,
                                  struct sql_error *error) {
-    TRY(sql_table_locks_exclude_writers_now(context, table, error));
-    struct txn *present = txn_begin_beside(context->txn);
-    uint8_t prefix[sizeof(uint64_t)];
-    struct error lower;
-    bool was_written = false;
-    store_u64be(prefix, sql_table_storage(table));
-    enum status status =
-        txn_has_marker_since(present, slice_of(prefix, sizeof(prefix)),
-                             txn_read_timestamp(context->txn), &was_written, &lower);
-    txn_free(present);
-    if (status != STATUS_OK) return sql_error_from(error, &lower);
-    return was_written ? STATUS_CONFLICT : STATUS_OK;
+    bool taken, serializable = txn_isolation_level(context->txn) == TXN_SERIALIZABLE;
+    threshold_note(context->server->options.env, THRESHOLD_ESCALATION_MANY_ROWS);
+    TRY(escalate(context, table, serializable ? LONG_WAIT_NS : SHORT_WAIT_NS, &taken, error));
+    return taken && serializable ? sql_table_locks_catch_up(context, error) : STATUS_OK;
 }
 
 enum status sql_escalation_note_rows(struct sql_context *context, const struct sql_table *table,
-                                     uint64_t rows, struct sql_error *error) {
+                                     uint64_t rows, bool removes_keys, struct sql_error *error) {
     struct sql_escalation *escalation = escalation_of(context);
     struct sql_escalation_table *changed = find_table(escalation, table->id);
     if (changed == NULL && escalation->table_count == SQL_ESCALATION_TABLES_MAX) return STATUS_OK;
@@ -106,18 +153,11 @@ enum status sql_escalation_note_rows(struct sql_context *context, const struct s
         *changed = (struct sql_escalation_table){.id = table->id};
     }
     changed->rows += rows;
+    changed->removes_keys |= removes_keys;
     bool may_repeat =
         !context->cannot_repeat && !(context->statements_done == 0 && context->gave_out);
     if (!escalation->may_interrupt || !may_repeat || changed->state != SQL_LOCKS_ROWS ||
-        changed->rows < few_rows(context) || count_rows(escalation) < many_rows(context) ||
-        !sql_table_locks_may_exclude_writers(context, table))
+        changed->rows < few_rows(context) || count_rows(escalation) < many_rows(context))
         return STATUS_OK;
-    changed->state = SQL_HAS_ASKED;
-    threshold_note(context->server->options.env, THRESHOLD_ESCALATION_MANY_ROWS);
-    enum status status = lock_in_place(context, table, error);
-    if (status == STATUS_OK || status == STATUS_CANCELLED) return status;
-    (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
-                        "the statement needs a lock on table \"%s\"", table->name);
-    error->cause = CAUSE_LOCK_QUEUE;
-    return STATUS_CONFLICT;
+    return lock_in_place(context, table, error);
 }

@@ -1,16 +1,19 @@
 /* sql_escalation.h - a large write that meets concurrent writers takes a table lock.
  *
  * Row locks are limited, and none covers a row that is yet to be inserted. Beyond them a write is
- * only validated, so a large one could lose against small ones for ever. Such a statement is
- * repeated: it releases its row locks, for which other writers may be waiting, takes the table's
- * EXCLUSIVE lock, and only then takes a new snapshot. That happens
+ * only validated, so a large one could lose against small ones for ever. It takes the table lock
  *
- *  - after it has lost conflicts, and
+ *  - after it has lost conflicts. It is then repeated without its row locks, for which other writers
+ *    may be waiting, and takes a new snapshot once they have finished;
  *  - before it runs out of row locks, if the commit comes later: it could not be repeated then.
- *    If no other writer is in its way, it takes the lock and goes on instead. A repetition would
- *    double the work, and leave a gap in every sequence that the statement has used.
+ *    It goes on where it is. A repetition would double the work, and leave gaps in sequences.
  *
- * The lock only decides who waits. If it cannot be had soon, the statement goes on without it. */
+ * The lock holds back new writers. Earlier ones get some time to finish, and may continue after it.
+ * SELECT FOR UPDATE waits too, or the UPDATE that follows would wait while it holds a row. The checks
+ * of foreign keys wait only if the statement deletes rows or assigns to a key.
+ *
+ * The lock only decides who waits; the commit validates as always. So in a deadlock the lock is
+ * released, and no transaction fails (sql_deadlock.c). */
 #ifndef CAIRN_SQL_ESCALATION_H
 #define CAIRN_SQL_ESCALATION_H
 
@@ -23,6 +26,7 @@ struct sql_escalation {
     struct sql_escalation_table {
         uint64_t id;
         uint64_t rows; /* that the statement's current attempt has changed */
+        bool removes_keys;
         enum { SQL_LOCKS_ROWS, SQL_WANTS_TABLE, SQL_HAS_ASKED } state;
     } tables[SQL_ESCALATION_TABLES_MAX];
     size_t table_count;
@@ -30,7 +34,7 @@ struct sql_escalation {
     bool may_interrupt;
 };
 
-/* Before a statement's first attempt. `may_interrupt`: it will be repeated after CAUSE_LOCK_QUEUE,
+/* Before a statement's first attempt. `may_interrupt`: it will be repeated after a conflict,
  * and does not commit its transaction. */
 void sql_escalation_begin_statement(struct sql_context *context, bool may_interrupt);
 /* Before every other attempt, with the number of conflicts that the statement has lost. True if the
@@ -43,6 +47,7 @@ bool sql_escalation_is_large(const struct sql_context *context);
 enum status sql_escalation_lock_table(struct sql_context *context, const struct sql_table *table,
                                       enum ast_table_lock mode, struct sql_error *error) MUST_CHECK;
 enum status sql_escalation_note_rows(struct sql_context *context, const struct sql_table *table,
-                                     uint64_t rows, struct sql_error *error) MUST_CHECK;
+                                     uint64_t rows, bool removes_keys,
+                                     struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -88,21 +88,27 @@ static bool holds_against(const Cairn__SessionLocks *locks,
 
 unsigned sql_lock_conflicts(uint32_t mode) {
     static const char *const conflicts[] = {
-        [AST_LOCK_ACCESS_SHARE] = ".......x",  [AST_LOCK_ROW_SHARE] = "......xx",
-        [AST_LOCK_ROW_EXCLUSIVE] = "....xxxx", [AST_LOCK_SHARE_UPDATE_EXCLUSIVE] = "...xxxxx",
-        [AST_LOCK_SHARE] = "..xx.xxx",         [AST_LOCK_SHARE_ROW_EXCLUSIVE] = "..xxxxxx",
-        [AST_LOCK_EXCLUSIVE] = ".xxxxxxx",     [AST_LOCK_ACCESS_EXCLUSIVE] = "xxxxxxxx"};
+        [AST_LOCK_ACCESS_SHARE] = ".......x..",  [AST_LOCK_ROW_SHARE] = "......xx.x",
+        [AST_LOCK_ROW_EXCLUSIVE] = "....xxxx.x", [AST_LOCK_SHARE_UPDATE_EXCLUSIVE] = "...xxxxx.x",
+        [AST_LOCK_SHARE] = "..xx.xxx.x",         [AST_LOCK_SHARE_ROW_EXCLUSIVE] = "..xxxxxx.x",
+        [AST_LOCK_EXCLUSIVE] = ".xxxxxxxxx",     [AST_LOCK_ACCESS_EXCLUSIVE] = "xxxxxxxxxx",
+        [AST_LOCK_KEY_CHECK] = "......xx..",     [AST_LOCK_NO_KEY_EXCLUSIVE] = ".xxxxxxx.x"};
     unsigned modes = 0;
-    if (mode < AST_LOCK_ACCESS_SHARE || mode > AST_LOCK_ACCESS_EXCLUSIVE) return 0;
-    for (unsigned other = AST_LOCK_ACCESS_SHARE; other <= AST_LOCK_ACCESS_EXCLUSIVE; other++)
+    if (mode < AST_LOCK_ACCESS_SHARE || mode > AST_LOCK_LAST) return 0;
+    for (unsigned other = AST_LOCK_ACCESS_SHARE; other <= AST_LOCK_LAST; other++)
         modes |= (unsigned)(conflicts[mode][other - 1] == 'x') << other;
     return modes;
+}
+
+enum ast_table_lock sql_lock_standard_mode(uint32_t mode) {
+    if (mode == AST_LOCK_KEY_CHECK) return AST_LOCK_ROW_SHARE;
+    return mode == AST_LOCK_NO_KEY_EXCLUSIVE ? AST_LOCK_EXCLUSIVE : (enum ast_table_lock)mode;
 }
 
 static bool keeps_out(const Cairn__SessionTableLock *lock, uint64_t table_id, uint32_t mode,
                       bool replicated) {
     return lock->table_id == table_id && (lock->replicated || replicated) &&
-           lock->mode <= AST_LOCK_ACCESS_EXCLUSIVE && (sql_lock_conflicts(mode) >> lock->mode & 1);
+           lock->mode <= AST_LOCK_LAST && (sql_lock_conflicts(mode) >> lock->mode & 1);
 }
 
 bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id, uint32_t mode,

@@ -30,6 +30,8 @@ size_t sql_locks_blockers(const struct sql_locks *locks, size_t waiter, size_t *
 
 /* The modes that conflict with this one (enum ast_table_lock): bit n stands for mode n. */
 unsigned sql_lock_conflicts(uint32_t mode);
+/* The nearest of PostgreSQL's eight modes. */
+enum ast_table_lock sql_lock_standard_mode(uint32_t mode);
 /* Does the session hold a table lock that keeps out such a request (sql_table_locks.h)? */
 bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id, uint32_t mode,
                             bool replicated);

@@ -34,10 +34,11 @@ static void add_table_lock(struct system_rows *rows, const Cairn__SessionActivit
     static const char *const modes[] = {
         "AccessShareLock", "RowShareLock",          "RowExclusiveLock", "ShareUpdateExclusiveLock",
         "ShareLock",       "ShareRowExclusiveLock", "ExclusiveLock",    "AccessExclusiveLock"};
-    if (lock->mode == 0 || lock->mode > ARRAY_LEN(modes)) return;
+    size_t mode = sql_lock_standard_mode(lock->mode);
+    if (mode == 0 || mode > ARRAY_LEN(modes)) return;
     ROW(rows, text("relation"), number(sql_database_oid(session->database_id)),
         number(sql_table_oid(lock->table_id)), no_number(), no_number(), no_number(), no_number(),
-        virtual_transaction(rows, session), number(session->pid), text(modes[lock->mode - 1]),
+        virtual_transaction(rows, session), number(session->pid), text(modes[mode - 1]),
         truth(granted), granted ? no_number() : number(session->locks->wanted_since_us));
 }
 

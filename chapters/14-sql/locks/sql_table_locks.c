@@ -17,14 +17,14 @@
 #include "txn_locks.h"
 
 #define REORDER_NS (SQL_DEADLOCK_SEARCH_NS / 5)
-#define ESCALATION_WAIT_NS (5 * NS_PER_S)
 #define PAUSE_MIN_NS (2 * NS_PER_MS)
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
 
 struct sql_table_lock {
-    uint64_t table_id;
+    uint64_t table_id; /* 0: released; the entry stays, because savepoints count entries */
     enum ast_table_lock mode;
     bool replicated;
+    bool escalated;           /* invariant 5 */
     bool watched;             /* invariant 4 */
     hlc_timestamp checked_at; /* when the lock row allowed it; 0: it cannot be broken */
 };
@@ -52,6 +52,13 @@ static void add(struct sql_table_locks *locks, struct sql_table_lock lock) {
 static struct slice storage_prefix(uint64_t storage_id, uint8_t out[sizeof(uint64_t)]) {
     store_u64be(out, storage_id);
     return slice_of(out, sizeof(uint64_t));
+}
+
+static enum ast_table_lock supported_mode(const struct sql_context *context,
+                                          enum ast_table_lock mode) {
+    return feature_enabled(context->server->options.features, FEATURE_LEVEL_6)
+               ? mode
+               : sql_lock_standard_mode(mode);
 }
 
 static enum status refuse_lost(struct sql_error *error) {
@@ -242,7 +249,8 @@ static bool compare_with_held(const struct sql_table_locks *locks,
     for (size_t i = 0; i < locks->count; i++) {
         const struct sql_table_lock *held = &locks->items[i];
         if (held->table_id != request->lock.table_id) continue;
-        if (held->mode == request->lock.mode && held->replicated == request->lock.replicated)
+        if (held->mode == request->lock.mode && held->replicated == request->lock.replicated &&
+            !held->escalated)
             return true;
         request->passes |= sql_lock_conflicts(held->mode);
         if (request->passes_since == 0) request->passes_since = held->checked_at;
@@ -265,7 +273,7 @@ static enum status acquire(struct sql_session *session, struct sql_table_request
         txn_is_historical(context->txn) || compare_with_held(&session->table_locks, request))
         return STATUS_OK;
     if (is_private(context, table)) {
-        if (request->lock.mode >= AST_LOCK_ROW_EXCLUSIVE)
+        if (sql_lock_standard_mode(request->lock.mode) >= AST_LOCK_ROW_EXCLUSIVE)
             sql_on_commit_note_write(context, table->id);
         add(&session->table_locks, request->lock);
         return STATUS_OK;
@@ -319,8 +327,8 @@ static enum status catch_up_with_table(struct sql_context *context, const struct
 
 enum status sql_table_locks_take(struct sql_context *context, const struct sql_table *table,
                                  enum ast_table_lock mode, struct sql_error *error) {
-    struct sql_table_request request = {.table = table,
-                                        .lock = {.table_id = table->id, .mode = mode}};
+    struct sql_table_request request = {
+        .table = table, .lock = {.table_id = table->id, .mode = supported_mode(context, mode)}};
     bool may_move = txn_isolation_level(sql_transaction(context)) == TXN_READ_COMMITTED ||
                     context->statements_done == 0;
     struct sql_catalog_unlocked finding = {0};
@@ -357,6 +365,7 @@ static struct sql_table_lock *find_covering(const struct sql_table_locks *locks,
     for (size_t i = 0; i < locks->count; i++) {
         struct sql_table_lock *held = &locks->items[i];
         if (held->table_id == wanted->table_id && held->replicated >= wanted->replicated &&
+            held->escalated <= wanted->escalated &&
             (sql_lock_conflicts(wanted->mode) & ~sql_lock_conflicts(held->mode)) == 0)
             return held;
     }
@@ -439,49 +448,6 @@ enum status sql_table_locks_for_change(struct sql_context *context, const struct
     return STATUS_OK;
 }
 
-bool sql_table_locks_may_exclude_writers(struct sql_context *context,
-                                         const struct sql_table *table) {
-    struct sql_table_lock wanted = {table->id, AST_LOCK_EXCLUSIVE, .replicated = true};
-    return feature_enabled(context->server->options.features, FEATURE_LEVEL_2) &&
-           sql_advisory_has_room_for_claim(context->server) && !is_private(context, table) &&
-           !find_covering(&sql_session_of(context)->table_locks, &wanted);
-}
-
-/* Writers may be waiting for the rows of this transaction's earlier statements. Then it gives up
- * before a search for deadlocks is likely to end one of them. */
-enum status sql_table_locks_exclude_writers(struct sql_context *context,
-                                            const struct sql_table *table,
-                                            struct sql_error *error) {
-    struct sql_session *session = sql_session_of(context);
-    struct sql_table_request request = {
-        .table = table,
-        .lock = {.table_id = table->id, .mode = AST_LOCK_EXCLUSIVE, .replicated = true},
-        .give_up_ns = ESCALATION_WAIT_NS,
-        .spares_writers = true};
-    sql_transaction(context);
-    if (!sql_table_locks_may_exclude_writers(context, table)) return STATUS_OK;
-    for (size_t i = 0; i < session->table_locks.count; i++) {
-        const struct sql_table_lock *held = &session->table_locks.items[i];
-        if (held->table_id == table->id && held->mode > AST_LOCK_ACCESS_SHARE)
-            request.give_up_ns = REORDER_NS;
-    }
-    enum status status = acquire_or_withdraw(session, &request, error);
-    if (status == STATUS_CANCELLED || status == STATUS_CONFLICT) return status;
-    sql_error_clear(error);
-    return sql_table_locks_catch_up(context, error);
-}
-
-enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
-                                                const struct sql_table *table,
-                                                struct sql_error *error) {
-    struct sql_table_request request = {
-        .table = table,
-        .lock = {.table_id = table->id, .mode = AST_LOCK_EXCLUSIVE, .replicated = true},
-        .nowait = true,
-        .spares_writers = true};
-    return acquire_or_withdraw(sql_session_of(context), &request, error);
-}
-
 /* Its ID is no table's, but pg_locks shows it as the table's OID. */
 static struct sql_table_lock job_lock(uint64_t table_id) {
     return (struct sql_table_lock){.table_id = UINT64_C(1) << 63 | sql_table_oid(table_id),
@@ -500,11 +466,52 @@ enum status sql_table_locks_await_job(struct sql_session *session, uint64_t tabl
     return wait_for(session, &request, error);
 }
 
+/* ---- escalation ------------------------------------------------------------------------------ */
+
+enum status sql_table_locks_escalate(struct sql_context *context, const struct sql_table *table,
+                                     enum ast_table_lock mode, bool *taken,
+                                     struct sql_error *error) {
+    struct sql_session *session = sql_session_of(context);
+    struct sql_table_lock lock = {table->id, supported_mode(context, mode), .replicated = true,
+                                  .escalated = true};
+    struct sql_table_request request = {.lock = lock};
+    *taken = false;
+    if (!feature_enabled(context->server->options.features, FEATURE_LEVEL_2) ||
+        !sql_advisory_has_room_for_claim(context->server) || is_private(context, table) ||
+        find_covering(&session->table_locks, &lock) ||
+        compare_with_held(&session->table_locks, &request))
+        return STATUS_OK;
+    TRY(sql_advisory_claim(session, table->id, lock.mode,
+                           sql_lock_conflicts(lock.mode) & ~request.passes, taken, error));
+    if (*taken) add(&session->table_locks, lock);
+    return STATUS_OK;
+}
+
+bool sql_table_locks_release_escalated(struct sql_session *session, uint64_t table_id) {
+    struct sql_table_locks *locks = &session->table_locks;
+    const struct sql_table_lock *wanted = locks->wanted ? &locks->wanted->lock : NULL;
+    bool released = false;
+    for (size_t i = 0; i < locks->count; i++) {
+        struct sql_table_lock *held = &locks->items[i];
+        if (!held->escalated || held->table_id != table_id) continue;
+        /* An ordinary lock in the same mode shares the claim. */
+        struct sql_table_lock ordinary = {table_id, held->mode, .replicated = true};
+        if (find_covering(locks, &ordinary) ||
+            (wanted && wanted->table_id == table_id && wanted->mode == held->mode))
+            continue;
+        sql_advisory_release_claim(session, table_id, held->mode);
+        *held = (struct sql_table_lock){0};
+        released = true;
+    }
+    return released;
+}
+
 /* ---- the commit ------------------------------------------------------------------------------ */
 
 static bool has_replicated(const struct sql_table_locks *locks, uint64_t table_id) {
     for (size_t i = 0; i < locks->count; i++) {
-        if (locks->items[i].replicated && locks->items[i].table_id == table_id) return true;
+        const struct sql_table_lock *held = &locks->items[i];
+        if (held->replicated && !held->escalated && held->table_id == table_id) return true;
     }
     return false;
 }
@@ -513,7 +520,7 @@ static bool has_replicated(const struct sql_table_locks *locks, uint64_t table_i
  * has changed the catalog and so relies on no fence. */
 static bool may_miss_fence(const struct sql_session *session, const struct sql_table_lock *lock) {
     const struct sql_catalog_view *view = &session->context.catalog;
-    return lock->mode >= AST_LOCK_ROW_EXCLUSIVE && lock->checked_at != 0 &&
+    return sql_lock_standard_mode(lock->mode) >= AST_LOCK_ROW_EXCLUSIVE && lock->checked_at != 0 &&
            (view->changed || sql_catalog_view_reloaded(view, lock->table_id, lock->checked_at)) &&
            !has_replicated(&session->table_locks, lock->table_id);
 }
@@ -575,6 +582,8 @@ void sql_table_locks_announce(struct sql_server *server, uint64_t table_id, stru
         Cairn__SessionActivity row = CAIRN__SESSION_ACTIVITY__INIT;
         sql_table_locks_describe(at->session, table_id, arena, &locks);
         if (locks.n_tables == 0) continue;
+        const struct txn *txn = at->session->context.txn;
+        if (txn && txn_awaits_lock(txn)) locks.wait_number = txn_lock_state(txn, arena).wait_number;
         row.pid = at->session->context.pid;
         row.locks = arena_dup(arena, &locks, sizeof(locks));
         ARENA_GROW(arena, list->sessions, list->n_sessions);

@@ -22,6 +22,8 @@
  *  4. A schema change within a longer transaction commits only if nobody else has written a row of
  *    the table since its snapshot caught up. The commit validates that. So the lock only decides
  *    who waits, and no write is lost if its lease runs out, or if it cannot be had.
+ *  5. An *escalated* lock (sql_escalation.h) holds back only later requests, and may be released at
+ *     any time. So it never stands in for another lock.
  *
  * Waiters poll. Functions that return a status run within a statement, and may suspend. */
 #ifndef CAIRN_SQL_TABLE_LOCKS_H
@@ -39,18 +41,13 @@ enum status sql_table_locks_take(struct sql_context *context, const struct sql_t
 enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
                                        enum ast_table_lock mode,
                                        struct sql_error *error) MUST_CHECK;
-/* For sql_escalation.h. False if no other session can write the table, or no claim can be made. */
-bool sql_table_locks_may_exclude_writers(struct sql_context *context,
-                                         const struct sql_table *table);
-/* Takes the EXCLUSIVE lock and moves the snapshot past the writers that it has waited for. OK also
- * if it gives up the lock, after a few seconds or a deadlock. */
-enum status sql_table_locks_exclude_writers(struct sql_context *context,
-                                            const struct sql_table *table,
-                                            struct sql_error *error) MUST_CHECK;
-/* Takes the same lock if that needs no wait, and leaves the snapshot alone. */
-enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
-                                                const struct sql_table *table,
-                                                struct sql_error *error) MUST_CHECK;
+/* Claims an escalated lock without waiting. The caller holds ROW EXCLUSIVE, and announces the lock
+ * if it is *taken. It is not if it is unnecessary, or if no claim can be made now. */
+enum status sql_table_locks_escalate(struct sql_context *context, const struct sql_table *table,
+                                     enum ast_table_lock mode, bool *taken,
+                                     struct sql_error *error) MUST_CHECK;
+/* False if the session has none on the table. It may be suspended meanwhile. Never suspends. */
+bool sql_table_locks_release_escalated(struct sql_session *session, uint64_t table_id);
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);

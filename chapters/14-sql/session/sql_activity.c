@@ -10,6 +10,7 @@
 #include "sql_deadlock.h"
 #include "sql_lexer.h"
 #include "sql_statement.h"
+#include "sql_table_locks.h"
 #include "trace.h"
 #include "txn_locks.h"
 
@@ -127,6 +128,8 @@ bool sql_activity_signal_local(struct sql_server *server,
                                const Cairn__SessionSignalRequest *request) {
     struct sql_session *session = find_session(server, request->pid);
     Cairn__SessionSignal signal = request->signal;
+    if (signal == CAIRN__SESSION_SIGNAL__RELEASE_ESCALATED)
+        return session && sql_table_locks_release_escalated(session, request->table_id);
     if (!session || !has_client(session)) return false;
     if (signal == CAIRN__SESSION_SIGNAL__CANCEL_WITH_KEY && session->activity.has_cancel_key &&
         session->activity.cancel_key == request->cancel_key)

@@ -254,6 +254,18 @@ void sql_server_cancel(struct sql_server *server, uint32_t pid, uint32_t key) {
     }
 }
 
+bool sql_activity_release_escalated(struct sql_context *context, uint32_t pid, uint64_t table_id) {
+    struct rpc_client *client = client_of(context->server, pid);
+    struct error ignored;
+    Cairn__SessionSignalRequest message = CAIRN__SESSION_SIGNAL_REQUEST__INIT;
+    message.pid = pid;
+    message.signal = CAIRN__SESSION_SIGNAL__RELEASE_ESCALATED;
+    message.table_id = table_id;
+    if (!client) return sql_activity_signal_local(context->server, &message);
+    return feature_enabled(context->server->options.features, FEATURE_LEVEL_6) &&
+           send_signal(client, &message, call_request(context), &ignored) != STATUS_NOT_FOUND;
+}
+
 enum status sql_activity_signal(struct sql_context *context, uint32_t pid,
                                 Cairn__SessionSignal signal, bool *found, struct sql_error *error) {
     struct sql_server *server = context->server;

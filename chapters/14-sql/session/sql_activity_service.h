@@ -27,6 +27,8 @@ enum status sql_activity_list(struct sql_context *context, bool locks, bool warn
  * are asked from feature level 4. */
 enum status sql_activity_statements(struct sql_context *context, bool clears, struct arena *arena,
                                     Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
+/* sql_table_locks_release_escalated for a session of any node. Also true without an answer. */
+bool sql_activity_release_escalated(struct sql_context *context, uint32_t pid, uint64_t table_id);
 /* Announces a table lock to every node (sql_table_locks.h). Lists only the pids and the locks of
  * the sessions that hold one on the table. */
 enum status sql_activity_announce(struct sql_context *context, uint64_t table_id,
