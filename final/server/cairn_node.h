@@ -111,7 +111,7 @@ void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void 
 void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg);
 /* For env_uv_watchdog_start. `arg` is the node. */
 void cairn_node_report_disk(void *arg, const struct disk_report *report);
-/* Whether the cluster has no other node. */
+/* Whether this is the cluster's only storage node. */
 bool cairn_node_is_alone(const struct cairn_node *node);
 /* As security_reload. */
 void cairn_node_reload_certificates(struct cairn_node *node);

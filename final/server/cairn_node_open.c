@@ -44,7 +44,11 @@ static void find_segment(void *found, const char *name) {
 }
 
 bool cairn_node_is_alone(const struct cairn_node *node) {
-    return node->peers == NULL || peers_count(node->peers) == 0;
+    if (node->options.gateway) return false;
+    for (size_t i = 0; node->peers && i < peers_count(node->peers); i++)
+        if (!node->roster || !node_roster_is_gateway(node->roster, peers_at(node->peers, i)))
+            return false;
+    return true;
 }
 
 void cairn_node_report_disk(void *arg, const struct disk_report *report) {

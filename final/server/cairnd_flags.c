@@ -121,6 +121,12 @@ static bool set_max_connections(struct cairnd_flags *flags, const char *value) {
     return count > SQL_CLIENTS_RESERVED;
 }
 
+static bool set_hang_timeout(struct cairnd_flags *flags, const char *value) {
+    flags->hang_timeout_ns = 0;
+    return strcmp(value, "0") == 0 || strcmp(value, "0s") == 0 ||
+           parse_duration(value, &flags->hang_timeout_ns);
+}
+
 static bool set_scan_threads(struct cairnd_flags *flags, const char *value) {
     uint64_t count;
     if (!parse_number(value, ENV_UV_SCAN_THREADS_MAX, &count)) return false;
@@ -293,9 +299,8 @@ const struct cairnd_flag cairnd_flag_table[] = {
      SWITCH(node.placed_by_hand)},
     {"min-election-timeout", "TIME", "overrides a lower election_timeout setting",
      .set = set_election_timeout, .fallback = ELECTION_TIMEOUT_MIN_MS * NS_PER_MS},
-    {"hang-timeout", "TIME",
-     "exit if the event loop hangs for so long, unless no other node exists",
-     DURATION(hang_timeout_ns), .preset = "60s"},
+    {"hang-timeout", "TIME", "exit if the event loop hangs for so long; 0: never",
+     .set = set_hang_timeout, .preset = "60s"},
     {"simulated-network", "FILE", "delay or cut connections to other nodes, for experiments",
      TEXT(simulated_network)},
     {"max-feature-level", "N", "act like a release that supports no higher feature level",

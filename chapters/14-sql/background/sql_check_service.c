@@ -23,6 +23,7 @@ struct sql_check_service {
     struct rpc_call *call;
     struct buf payload;
     check_handler handler;
+    uint64_t deadline_ns; /* for computing */
 };
 
 static void add_indexes(Cairn__CheckedIndexes *list, const struct sql_table *table,
@@ -67,6 +68,7 @@ static enum status check_page(struct sql_check_service *service, struct sql_cata
                                   .start = rpc_slice(request->start),
                                   .limit = request->limit,
                                   .skipped = rpc_slice(request->skipped)};
+    if (page.limit > 1) service->deadline_ns -= CALL_LIMIT_NS / 2; /* time for the lookups */
     const struct sql_table *table;
     TRY(sql_catalog_view_read_id(catalog, request->table_id, &table, error));
     page.server = service->sql;
@@ -88,19 +90,33 @@ static void refuse(struct rpc_call *call, enum status status, const char *reason
     rpc_reply_error(call, &error);
 }
 
+static enum status give_way(void *arg) {
+    const struct sql_check_service *service = arg;
+    TRY(co_yield());
+    return env_now_ns(service->sql->options.env) < service->deadline_ns ? STATUS_OK
+                                                                        : STATUS_DEADLINE;
+}
+
 static void run_call(void *arg) {
     struct sql_check_service *service = arg;
     struct sql_server *sql = service->sql;
     struct sql_task task;
     struct sql_error error = {0};
+    struct pace pace = {.ask = give_way, .arg = service};
     struct budget memory;
     struct arena arena;
     budget_init(&memory, "index check", CALL_MEMORY_BYTES, &sql->memory);
+    memory.pace = &pace;
+    service->deadline_ns = env_deadline_ns(sql->options.env, CALL_LIMIT_NS);
     arena_init_from(&arena, &memory);
     sql_task_begin(&task, sql, CALL_LIMIT_NS, PRIORITY_LOW);
     enum status status =
         sql_task_end(&task, service->handler(service, &task.catalog, &arena, &error));
-    if (status != STATUS_OK) refuse(service->call, status, error.message);
+    /* After TOO_LARGE, the caller asks this node for a smaller page. */
+    if (status != STATUS_OK && pace.status == STATUS_DEADLINE)
+        refuse(service->call, STATUS_TOO_LARGE, "computing the index entries takes too long");
+    else if (status != STATUS_OK)
+        refuse(service->call, status, error.message);
     arena_deinit(&arena);
     budget_deinit(&memory);
     service->co = NULL;

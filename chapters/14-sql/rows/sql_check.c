@@ -23,8 +23,8 @@ struct comparison {
 /* Computes the entries that a stored row must have. */
 static enum status expect_entries(struct comparison *check, struct slice key, struct slice value,
                                   struct sql_error *error) {
-    if (check->page->sums != NULL && co_yield() != STATUS_OK) /* a document can take long */
-        return sql_error_from_status(error, STATUS_CANCELLED);
+    struct pace *pace = arena_pace(check->arena);
+    if (co_should_yield() && !pace_step(pace, PACE_STEPS)) return sql_pace_check(pace, error);
     return sql_row_entries_decode(&check->expected, check->index, (struct txn_row){key, value},
                                   check->arena, error);
 }
