@@ -34,8 +34,9 @@ void budget_release(struct budget *budget, uint64_t size_bytes) {
 
 const struct budget *budget_exceeded(const struct budget *budget, uint64_t more_bytes) {
     for (; budget != NULL; budget = budget->parent) {
-        if (budget->limit_bytes == 0) continue;
-        if (budget->used_bytes + more_bytes > budget->limit_bytes) return budget;
+        uint64_t wanted_bytes = budget->used_bytes + more_bytes;
+        if (budget->limit_bytes != 0 && wanted_bytes > budget->limit_bytes) return budget;
+        if (wanted_bytes < budget->reserved_bytes) break;
     }
     return NULL;
 }

@@ -77,7 +77,8 @@ struct budget {
     struct pace *pace; /* of the work that uses the memory; NULL: it is never long */
     struct budget_spare *spare[BUDGET_BLOCK_SIZES]; /* of the whole: kept blocks, by size */
     uint32_t spare_bytes;
-    enum error_cause cause; /* of the error when it is spent */
+    enum error_cause cause;  /* of the error when it is spent */
+    uint64_t reserved_bytes; /* it may use so much even if the budgets above it are spent */
 };
 
 /* Takes over the parent's pace. parent may be NULL. */

@@ -22,7 +22,8 @@ enum { SQL_LOCK_EPOCHS = 1024 };
 struct sql_server {
     struct sql_server_options options;
     const struct sql_upcalls *upcalls;
-    struct budget memory; /* of all sessions */
+    struct budget memory;           /* of all sessions */
+    struct budget superuser_memory; /* between `memory` and their sessions */
     struct sql_spill_space *spill;
     struct sql_catalog_cache *catalog;
     struct sql_globals_cache globals;

@@ -33,6 +33,8 @@
 #include "sql_zones.h"
 
 #define DEFAULT_MEMORY_BYTES (UINT64_C(1) << 30)
+/* For all superusers together, and for each of their sessions: an application may be one too. */
+enum { SUPERUSERS_RESERVE_BYTES = 32 << 20, SESSION_RESERVE_BYTES = 1 << 20 };
 
 /* ---- the server ------------------------------------------------------------------------------ */
 
@@ -50,6 +52,10 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
     budget_init(&server->memory, "node", server->options.memory_bytes, NULL);
     server->memory.advice = "Try again when other statements have ended, or start the node with "
                             "more memory for SQL.";
+    budget_init(&server->superuser_memory, "superusers", 0, &server->memory);
+    server->superuser_memory.reserved_bytes =
+        server->options.memory_bytes < SUPERUSERS_RESERVE_BYTES ? server->options.memory_bytes
+                                                                : SUPERUSERS_RESERVE_BYTES;
     server->spill = MEM_NEW(struct sql_spill_space);
     sql_spill_space_init(server->spill, options->env, options->spill_dir, options->spill_bytes);
     server->catalog = sql_catalog_cache_new(options->env, options->retention_ns);
@@ -96,6 +102,7 @@ void sql_server_free(struct sql_server *server) {
     sql_system_shapes_free(server->system);
     sql_counters_free(server);
     sql_statement_stats_clear(&server->registry.statements);
+    budget_deinit(&server->superuser_memory);
     budget_deinit(&server->memory);
     sql_spill_space_deinit(server->spill);
     mem_free(server->spill);
@@ -194,6 +201,14 @@ void sql_session_free(struct sql_session *session) {
     arena_deinit(&context->identity.current.arena);
     sql_rights_forget(context);
     mem_free(session);
+}
+
+void sql_session_reserve_memory(struct sql_session *session) {
+    struct budget *memory = &session->context.memory;
+    budget_release(memory->parent, memory->used_bytes);
+    memory->parent = &session->context.server->superuser_memory;
+    budget_charge(memory->parent, memory->used_bytes);
+    memory->reserved_bytes = SESSION_RESERVE_BYTES;
 }
 
 uint32_t sql_session_pid(const struct sql_session *session) { return session->context.pid; }

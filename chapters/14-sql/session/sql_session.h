@@ -73,6 +73,9 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
 void sql_session_keep_settings(struct sql_session *session);
 /* For what the connection holds on the session's behalf: messages, results on their way. */
 struct budget *sql_session_memory(struct sql_session *session);
+/* For a superuser's session, between statements: lets it run small statements even when other
+ * sessions have used up the node's memory. */
+void sql_session_reserve_memory(struct sql_session *session);
 /* By which values are read and shown. */
 const struct sql_clock *sql_session_clock(const struct sql_session *session);
 /* For client_encoding (sql_encoding.h); NULL: none is needed. The session converts statements and

@@ -75,8 +75,9 @@ bool pg_server_admit(struct pg_connection *connection) {
 }
 
 bool pg_server_may_stay(struct pg_connection *connection) {
-    if (!connection->is_reserved) return true;
-    if (strcmp(sql_session_show(connection->session, "is_superuser"), "on") == 0) return true;
+    bool is_superuser = strcmp(sql_session_show(connection->session, "is_superuser"), "on") == 0;
+    if (is_superuser) sql_session_reserve_memory(connection->session);
+    if (is_superuser || !connection->is_reserved) return true;
     counter_add(connection->server->refused, 1);
     return false;
 }
