@@ -56,7 +56,8 @@ enum error_cause {
     CAUSE_SCHEMA_CHANGED, /* a range has refused an outdated descriptor */
     CAUSE_LOCK_QUEUE,     /* another schema change was ahead in the queue for a table's lock */
     CAUSE_TABLE_BUSY,     /* a job is changing the table `object_id` */
-    CAUSE_CONSTRAINT      /* a row that the statement itself wrote violates a constraint */
+    CAUSE_CONSTRAINT,     /* a row that the statement itself wrote violates a constraint */
+    CAUSE_REPLY_MEMORY    /* the node has no room for another large reply */
 };
 
 /* What went wrong, for a person. Owned by the caller; a failing function fills it in. */

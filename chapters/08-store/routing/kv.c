@@ -45,6 +45,16 @@ void kv_local_free(struct kv *kv) {
 
 /* ---- on a coroutine ------------------------------------------------------------------------- */
 
+static enum status charge_reply(struct budget *memory, size_t size_bytes, struct error *error) {
+    if (size_bytes > KV_SMALL_REPLY_BYTES && budget_exceeded(memory, size_bytes)) {
+        error_set(error, STATUS_TOO_LARGE, "out of memory: too many large reads are in progress");
+        if (error != NULL) error->cause = CAUSE_REPLY_MEMORY;
+        return STATUS_TOO_LARGE;
+    }
+    budget_charge(memory, size_bytes);
+    return STATUS_OK;
+}
+
 /* Lives until the call is done, even if the coroutine has left: calls cannot be taken back. */
 struct awaited_call {
     struct kv_call call;
@@ -62,6 +72,7 @@ struct awaited_call {
 static void request_cancelled(struct cancel_waiter *waiter) {
     struct awaited_call *awaited = CONTAINER_OF(waiter, struct awaited_call, from_request);
     cancel_token_cancel(&awaited->cancel);
+    if (awaited->call.is_abandonable) co_wake(awaited->waiter);
 }
 
 static void awaited_free(struct awaited_call *awaited) {
@@ -81,9 +92,10 @@ static void awaited_done(struct kv_call *call, enum status status, struct slice 
     }
     buf_clear(awaited->reply);
     if (status == STATUS_OK)
-        buf_append_slice(awaited->reply, reply);
+        awaited->status = charge_reply(awaited->call.memory, reply.len, awaited->error);
     else if (awaited->error != NULL)
         *awaited->error = *error;
+    if (awaited->status == STATUS_OK) buf_append_slice(awaited->reply, reply);
     co_wake(awaited->waiter);
 }
 
@@ -118,11 +130,13 @@ enum status kv_await(struct kv *kv, const struct kv_call *call, struct buf *repl
     cancel_token_wait(awaited->request_cancel, &awaited->from_request);
     kv_start(kv, &awaited->call);
     while (!awaited->done) {
-        if (co_await() == STATUS_OK || awaited->done) continue;
+        bool abandons = call->is_abandonable && awaited->cancel.cancelled;
+        if (!abandons && (co_await() == STATUS_OK || awaited->done)) continue;
         leave(awaited);
         return error_set(error, STATUS_CANCELLED, "cancelled while waiting for the leader");
     }
     enum status status = awaited->status;
+    if (status == STATUS_OK) budget_release(call->memory, reply->len);
     cancel_token_unwait(awaited->request_cancel, &awaited->from_request);
     awaited_free(awaited);
     return status;

@@ -15,6 +15,7 @@
 #ifndef CAIRN_KV_H
 #define CAIRN_KV_H
 
+#include "budget.h"
 #include "buf.h"
 #include "env.h"
 #include "request.h"
@@ -23,6 +24,8 @@
 
 struct kv;
 struct store;
+
+enum { KV_SMALL_REPLY_BYTES = 256 * 1024 };
 
 /* Embedded in its owner, which must live until `done`. Zero what is not set. */
 struct kv_call {
@@ -37,6 +40,9 @@ struct kv_call {
     void *arg;
     bool follower_read; /* a read in the past: the nearest replica is tried before the leader */
     void *state;        /* the kv's */
+    /* For kv_await, of reads: */
+    struct budget *memory; /* NULL, or charged for the reply until the coroutine runs again */
+    bool is_abandonable;   /* a cancelled request ends the wait at once, and not with the answer */
 };
 
 /* A range, as far as this node knows. */
@@ -66,7 +72,8 @@ static inline struct kv_range kv_locate(struct kv *kv, struct slice key, bool be
 
 /* The same for a coroutine: suspends until the answer. Of `call` all but `done` and `arg` count; it
  * is copied. `reply` is overwritten. CANCELLED when the coroutine is cancelled: for a write that
- * has the sense of UNKNOWN_OUTCOME. `error` may be NULL. */
+ * has the sense of UNKNOWN_OUTCOME. TOO_LARGE with CAUSE_REPLY_MEMORY: the reply is not small, and
+ * does not fit into call->memory. `error` may be NULL. */
 enum status kv_await(struct kv *kv, const struct kv_call *call, struct buf *reply,
                      struct error *error) MUST_CHECK;
 

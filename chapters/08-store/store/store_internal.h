@@ -108,12 +108,14 @@ struct operation {
     bool wants_later_ticket; /* the last evaluation has called evaluation_redate */
     unsigned redatings;      /* how many have */
 
-    bool is_closed_read; /* store_closed.c: it does not depend on a leadership */
-    bool is_early;       /* store_early.c has applied its batch */
-    unsigned lane_runs;  /* how often the engine said WOULD_BLOCK */
-    hlc_timestamp stamp; /* of the versions that it writes; 0: none */
-    uint64_t sequence;   /* of its proposal */
-    enum status outcome; /* LANE, CONFIRMING: of the evaluation; FAILED: of the wait */
+    bool is_closed_read;       /* store_closed.c: it does not depend on a leadership */
+    bool is_early;             /* store_early.c has applied its batch */
+    unsigned lane_runs;        /* how often the engine said WOULD_BLOCK */
+    hlc_timestamp stamp;       /* of the versions that it writes; 0: none */
+    uint64_t sequence;         /* of its proposal */
+    enum status outcome;       /* LANE, CONFIRMING: of the evaluation; FAILED: of the wait */
+    _Atomic bool is_cancelled; /* LANE: the loop sets it, and the lane reads it */
+    bool is_postponed;         /* LANE: not evaluated, because too many replies were waiting */
 
     struct read_barrier barrier;
     struct rider rider;

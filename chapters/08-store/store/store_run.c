@@ -7,6 +7,7 @@
 #include "store_internal.h"
 
 enum {
+    LANE_REPLY_BYTES_MAX = 32 * 1024 * 1024,
     MAX_REHEARSALS = 2 /* after so many runs on the lane, the loop waits for the disk itself */
 };
 
@@ -108,7 +109,9 @@ static enum status evaluate(struct operation *operation) {
     operation->wants_later_ticket = false;
     evaluation->makes_room = evaluation->is_foregone = false;
     evaluation->refused = NULL;
-    return evaluation->command->evaluate(evaluation, &operation->error);
+    enum status status = evaluation->command->evaluate(evaluation, &operation->error);
+    arena_deinit(&evaluation->scratch);
+    return status;
 }
 
 void operation_evaluate(struct operation *operation) {
@@ -136,15 +139,38 @@ void operation_evaluate(struct operation *operation) {
 
 /* ---- again, on a lane ------------------------------------------------------------------------ */
 
-/* On a thread of the read lane: touches this operation, the snapshot and nothing else. */
+bool evaluation_is_cancelled(const struct evaluation *evaluation) {
+    return evaluation->operation->is_cancelled;
+}
+
+static enum work_lane lane_of(const struct operation *operation) {
+    return operation->evaluation.is_long ? LANE_SCAN : LANE_READ;
+}
+
+/* On a thread of a lane: touches this operation, the snapshot and one counter. The lanes can produce
+ * large replies faster than the loop passes them on; then the operation has to queue again. A command
+ * that submits its own work has its own limit. */
 static void run_on_lane(void *arg) {
     struct operation *operation = arg;
+    _Atomic size_t *waiting = operation->store->options.lane_reply_bytes;
+    operation->is_postponed =
+        waiting && *waiting > LANE_REPLY_BYTES_MAX && !operation->evaluation.submit;
+    if (operation->is_postponed) return;
     operation->outcome = evaluate(operation);
+    if (operation->evaluation.rehearsal) buf_deinit(&operation->reply);
+    if (waiting) *waiting += operation->reply.len;
 }
 
 static void lane_done(void *arg) {
     struct operation *operation = arg;
     struct evaluation *evaluation = &operation->evaluation;
+    _Atomic size_t *waiting = operation->store->options.lane_reply_bytes;
+    if (operation->is_postponed) {
+        env_work_submit(operation->store->env, lane_of(operation), &operation->work);
+        return;
+    }
+    if (waiting) *waiting -= operation->reply.len;
+    operation_disarm(operation);
     engine_snapshot_release(operation->store->engine, operation->snapshot);
     operation->snapshot = NULL;
     evaluation->rehearsal = false;
@@ -160,6 +186,9 @@ void operation_go_to_lane(struct operation *operation) {
     struct evaluation *evaluation = &operation->evaluation;
     operation_enter(operation, OPERATION_LANE);
     operation->lane_runs++;
+    operation->is_cancelled = false;
+    operation_disarm(operation);
+    if (evaluation->is_long) cancel_token_wait(operation->request.cancel, &operation->cancel);
     operation->snapshot = engine_snapshot_new(store->engine);
     evaluation->reader = (struct store_reader){store->engine, operation->snapshot, false, NULL};
     evaluation->rehearsal = evaluation->command->kind != COMMAND_READ;
@@ -168,7 +197,7 @@ void operation_go_to_lane(struct operation *operation) {
     if (evaluation->submit != NULL)
         evaluation->submit(evaluation, &operation->work);
     else
-        env_work_submit(store->env, evaluation->is_long ? LANE_SCAN : LANE_READ, &operation->work);
+        env_work_submit(store->env, lane_of(operation), &operation->work);
 }
 
 /* ---- again, with row locks ------------------------------------------------------------------- */

@@ -177,7 +177,9 @@ static void on_deadline(void *arg) {
 }
 
 static void on_cancel(struct cancel_waiter *waiter) {
-    operation_stop_waiting(CONTAINER_OF(waiter, struct operation, cancel), STATUS_CANCELLED);
+    struct operation *operation = CONTAINER_OF(waiter, struct operation, cancel);
+    operation->is_cancelled = true;
+    operation_stop_waiting(operation, STATUS_CANCELLED);
 }
 
 static void on_latched(struct latch_guard *guard) { make_ready(guard->arg, OPERATION_LATCHED); }

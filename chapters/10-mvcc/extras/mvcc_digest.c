@@ -30,6 +30,7 @@ struct page_loans {
 };
 
 struct mvcc_feed {
+    const struct evaluation *evaluation;
     const struct row_loan *loan;
     struct skip_scan skip;
     struct mvcc_scan *scan; /* skip.rows; NULL: the rows are those of the loan */
@@ -123,6 +124,10 @@ bool mvcc_feed_next(struct mvcc_feed *feed, struct slice *key, struct slice *val
 }
 
 bool mvcc_feed_rows_are_stable(const struct mvcc_feed *feed) { return feed->scan == NULL; }
+
+bool mvcc_feed_is_cancelled(const struct mvcc_feed *feed) {
+    return evaluation_is_cancelled(feed->evaluation);
+}
 
 void mvcc_feed_give(struct mvcc_feed *feed, struct slice result) {
     Cairn__KvScanReply *reply = feed->reply;
@@ -259,9 +264,12 @@ static enum status digest_page(struct evaluation *evaluation, struct mvcc_scan_o
     struct page_loans *loans = evaluation->lent != NULL ? evaluation->lent : &nothing;
     const struct row_loan *loan = &loans->rows;
     bool stops_early = stop_at(&options, loan->stop);
-    struct mvcc_feed feed = {.loan = loan, .arena = evaluation->arena, .reply = reply};
+    struct mvcc_feed feed = {
+        .evaluation = evaluation, .loan = loan, .arena = evaluation->arena, .reply = reply};
     feed_open(&feed, &evaluation->reader, &options, loans->empty, error);
     enum status status = mvcc->digester->digest(program, &feed, error);
+    if (mvcc_feed_is_cancelled(&feed))
+        status = error_set(error, STATUS_CANCELLED, "%s", status_text(STATUS_CANCELLED));
     if (feed.skip.newest_skipped > reply->newest) reply->newest = feed.skip.newest_skipped;
     bool was_read = feed.ended || feed.rows > 0;
     struct slice end = options.reverse ? options.start : options.end;

@@ -21,6 +21,8 @@ struct mvcc_feed;
 bool mvcc_feed_next(struct mvcc_feed *feed, struct slice *key, struct slice *value);
 /* True if all rows stay valid until the digester returns, so that it need not copy them. */
 bool mvcc_feed_rows_are_stable(const struct mvcc_feed *feed);
+/* True once nobody waits for the page. The digester may then return any status. */
+bool mvcc_feed_is_cancelled(const struct mvcc_feed *feed);
 /* Adds a result to the page. Copied. */
 void mvcc_feed_give(struct mvcc_feed *feed, struct slice result);
 

@@ -113,7 +113,7 @@ static enum status read_values(struct evaluation *evaluation, const struct recen
             status = error_set(error, STATUS_TOO_LARGE, "the values are over %d bytes in all",
                                MVCC_MAX_REPLY_BYTES);
         out->found = true;
-        out->value = rpc_bytes(arena_dup_slice(arena, version.value));
+        out->value = rpc_bytes(arena_dup_slice(&evaluation->scratch, version.value));
     }
     mvcc_points_deinit(&points);
     return status;
@@ -220,7 +220,7 @@ static enum status read_page(struct evaluation *evaluation, struct empty_view *v
         }
         if (mvcc_scan_version(scan) > reply->newest) reply->newest = mvcc_scan_version(scan);
         if (!mvcc_scan_is_tombstone(scan)) {
-            add_row(arena, reply, scan);
+            add_row(&evaluation->scratch, reply, scan);
             bytes += mvcc_scan_key(scan).len + mvcc_scan_value(scan).len;
         }
         if (reply->n_rows < limit_rows && bytes < limit_bytes && ++visited < MAX_KEYS_VISITED)

@@ -33,7 +33,7 @@ struct piece {
 
 static struct piece *piece_new(struct txn_ahead *ahead, struct slice start, struct slice end) {
     struct piece *piece = MEM_NEW(struct piece);
-    arena_init(&piece->arena, 0);
+    arena_init_from(&piece->arena, &ahead->txn->manager->replies);
     piece->start = arena_dup_slice(&piece->arena, start);
     piece->end = arena_dup_slice(&piece->arena, end);
     ahead->piece_count++;

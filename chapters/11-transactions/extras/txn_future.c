@@ -16,6 +16,8 @@ struct txn_future {
 };
 
 static void future_destroy(struct txn_future *future) {
+    if (future->state == FUTURE_ANSWERED)
+        budget_release(&future->txn->manager->replies, future->reply.len);
     buf_deinit(&future->key);
     buf_deinit(&future->payload);
     buf_deinit(&future->reply);
@@ -30,6 +32,12 @@ static void future_done(struct kv_call *call, enum status status, struct slice r
         future_destroy(future);
         return;
     }
+    /* Half of the memory is left to calls that cannot be postponed, such as this one's repetition. */
+    struct budget *memory = &future->txn->manager->replies;
+    if (status == STATUS_OK && reply.len > KV_SMALL_REPLY_BYTES &&
+        budget_exceeded(memory, memory->limit_bytes / 2))
+        status = STATUS_TOO_LARGE;
+    if (status == STATUS_OK) budget_charge(memory, reply.len);
     future->state = status == STATUS_OK ? FUTURE_ANSWERED : FUTURE_FAILED;
     if (status == STATUS_OK) buf_append_slice(&future->reply, reply);
     if (future->txn->waiter != NULL) co_wake(future->txn->waiter);

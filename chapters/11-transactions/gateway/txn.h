@@ -63,6 +63,9 @@ struct txn_manager_options {
     unsigned scan_threads; /* that each leader is assumed to have; 0: 2 */
 };
 struct txn_manager *txn_manager_new(const struct txn_manager_options *options);
+/* Limits the memory for rows that have arrived but are not used yet, to no less than read-ahead
+ * needs. Beyond it, large reads fail as in kv_await. At first there is no limit. */
+void txn_manager_limit_replies(struct txn_manager *manager, uint64_t limit_bytes);
 /* All transactions must be freed. */
 void txn_manager_free(struct txn_manager *manager);
 

@@ -25,7 +25,8 @@ struct txn_manager {
     struct prng prng;
     /* without a limit: it keeps the arenas' blocks for the next transaction */
     struct budget blocks;
-    struct txn *first; /* all transactions */
+    struct budget replies; /* those that wait for their coroutine, and the pages of cursors */
+    struct txn *first;     /* all transactions */
     size_t count;
     struct env_timer heartbeat, deadlock_search;
     struct notice *notices;         /* under way */

@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "rpc.h"
 #include "threshold.h"
+#include "txn_ahead.h"
 #include "txn_internal.h"
 
 #define DEFAULT_HEARTBEAT_NS NS_PER_S
@@ -32,6 +33,7 @@ struct txn_manager *txn_manager_new(const struct txn_manager_options *options) {
         manager->options.piece_bytes =
             threshold_value(options->env, THRESHOLD_COMMIT_PIECE_BYTES, TXN_PIECE_BYTES);
     budget_init(&manager->blocks, "transactions", 0, NULL);
+    budget_init(&manager->replies, "replies", 0, NULL);
     env_random(options->env, "txn", &manager->prng);
     env_timer_init(&manager->heartbeat, beat, manager);
     env_timer_init(&manager->deadlock_search, txn_search_deadlocks, manager);
@@ -57,6 +59,11 @@ struct txn_manager *txn_manager_new(const struct txn_manager_options *options) {
     return manager;
 }
 
+void txn_manager_limit_replies(struct txn_manager *manager, uint64_t limit_bytes) {
+    manager->replies.limit_bytes =
+        limit_bytes > TXN_AHEAD_GATEWAY_BYTES ? limit_bytes : TXN_AHEAD_GATEWAY_BYTES;
+}
+
 void txn_manager_free(struct txn_manager *manager) {
     if (manager == NULL) return;
     assert(manager->count == 0);
@@ -66,6 +73,7 @@ void txn_manager_free(struct txn_manager *manager) {
         notice->manager = NULL;
     txn_buffer_free_retired(manager);
     budget_deinit(&manager->blocks);
+    budget_deinit(&manager->replies);
     mem_free(manager);
 }
 

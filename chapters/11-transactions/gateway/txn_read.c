@@ -227,6 +227,12 @@ static enum status read_range(struct txn *txn, const struct range_read *read, un
         missing[i].value->found = true;
         missing[i].value->value = arena_dup_slice(arena, rpc_slice(value->value));
     }
+    /* One call may read many ranges, so the caller's own check of its arena would come too late. */
+    if (txn->call_arena.used_bytes > MVCC_MAX_REPLY_BYTES &&
+        arena_check(arena, error) != STATUS_OK) {
+        if (error != NULL) error->cause = CAUSE_REPLY_MEMORY;
+        return STATUS_TOO_LARGE;
+    }
     return STATUS_OK;
 }
 
@@ -295,6 +301,7 @@ enum status txn_get_many(struct txn *txn, const struct slice *keys, size_t count
         size_t chunk = count - done < MAX_KEYS_PER_CALL ? count - done : MAX_KEYS_PER_CALL;
         status = get_chunk(txn, keys + done, chunk, flags, arena, values + done, error);
     }
+    arena_reset(&txn->call_arena); /* an idle transaction keeps no copy of the values */
     return txn_leave(txn, status);
 }
 

@@ -83,7 +83,7 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     buf_append_slice(&cursor->end, scan->end);
     buf_append_slice(&cursor->program, scan->program);
     cursor->exhausted = scan->end.len > 0 && slice_compare(scan->start, scan->end) >= 0;
-    arena_init(&cursor->arena, 0);
+    arena_init_from(&cursor->arena, &txn->manager->replies);
     init_base(cursor, scan);
     cursor->on_progress = scan->on_progress;
     cursor->progress_arg = scan->progress_arg;

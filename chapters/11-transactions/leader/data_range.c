@@ -22,6 +22,7 @@ static void *open(void *arg, const struct range_descriptor *range) {
                                     .engine = parts->engine,
                                     .tickets = parts->tickets,
                                     .piggyback = &parts->piggyback,
+                                    .lane_reply_bytes = &parts->lane_reply_bytes,
                                     .has_clock_alone = parts->has_clock_alone,
                                     .range = range->id,
                                     .start = range->start,

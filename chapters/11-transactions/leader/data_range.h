@@ -12,8 +12,9 @@ struct data_range_parts {
     struct env *env;
     struct engine *engine;
     struct ticket_clock *tickets;
-    bool has_clock_alone;       /* store.h */
-    struct piggyback piggyback; /* zeroed */
+    bool has_clock_alone;            /* store.h */
+    struct piggyback piggyback;      /* zeroed */
+    _Atomic size_t lane_reply_bytes; /* zeroed */
     struct metrics *metrics;
     uint64_t retention_ns;                /* mvcc_collect.h; 0: the default */
     const struct mvcc_digester *digester; /* mvcc_digest.h; may be NULL */

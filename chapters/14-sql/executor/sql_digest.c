@@ -13,7 +13,7 @@ enum {
     RESULT_BYTES = 1024 * 1024, /* then the page ends */
     RESULT_ROWS = 8 * 1024,     /* the same, of rows read, if there is a result: it may be enough */
     PAGE_PACES = 50,            /* the same, counted in milliseconds of work (budget.h) */
-    LANE_PACES = 2000           /* more is for those who can be interrupted */
+    LANE_PACES = 2000           /* then the gateway does the work, in slices */
 };
 
 /* The rows of a page as a source of rows. */
@@ -35,6 +35,7 @@ struct digest {
 /* Nobody waits for this thread, but others want to use it. */
 static enum status on_pace(void *arg) {
     struct digest *digest = arg;
+    if (mvcc_feed_is_cancelled(digest->feed)) return STATUS_CANCELLED;
     digest->full |= ++digest->paces >= PAGE_PACES;
     return digest->paces < LANE_PACES ? STATUS_OK : STATUS_DEADLINE;
 }

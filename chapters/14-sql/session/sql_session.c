@@ -56,6 +56,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
     server->superuser_memory.reserved_bytes =
         server->options.memory_bytes < SUPERUSERS_RESERVE_BYTES ? server->options.memory_bytes
                                                                 : SUPERUSERS_RESERVE_BYTES;
+    if (options->txns) txn_manager_limit_replies(options->txns, server->options.memory_bytes);
     server->spill = MEM_NEW(struct sql_spill_space);
     sql_spill_space_init(server->spill, options->env, options->spill_dir, options->spill_bytes);
     server->catalog = sql_catalog_cache_new(options->env, options->retention_ns);
