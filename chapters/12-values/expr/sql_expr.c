@@ -393,16 +393,18 @@ static bool is_null_call(const struct sql_expr *expr) {
 }
 
 /* Puts a constant in place of an expression that is one, unless that fails or is too large. */
-static enum status evaluate(struct arena *arena, struct sql_expr **expr, struct sql_error *error) {
+static enum status evaluate(struct arena *arena, struct pace *pace, struct sql_expr **expr,
+                            struct sql_error *error) {
     enum { FOLD_MEMORY_BYTES = 1 << 20 }; /* repeat('x', 1000000000) is not for a plan to keep */
     struct budget budget;
     struct arena scratch;
     budget_init(&budget, "constant", FOLD_MEMORY_BYTES, arena->budget);
+    budget.pace = pace;
     arena_init_from(&scratch, &budget);
     struct sql_eval_context context = {.arena = &scratch};
     struct sql_datum value;
     enum status status = sql_expr_eval_datum(*expr, &context, &value, error);
-    if (status == STATUS_OK && !scratch.over_budget) {
+    if (status == STATUS_OK && !scratch.over_budget && !pace_stopped(pace)) {
         *expr = make_constant(arena, *expr, sql_datum_dup(arena, &value));
     }
     arena_deinit(&scratch);
@@ -411,10 +413,10 @@ static enum status evaluate(struct arena *arena, struct sql_expr **expr, struct 
 }
 
 /* Not inlined: its error would otherwise lie in every frame of the recursion below. */
-__attribute__((noinline)) static struct sql_expr *fold_to_constant(struct arena *arena,
-                                                                   struct sql_expr *expr) {
+__attribute__((noinline)) static struct sql_expr *
+fold_to_constant(struct arena *arena, struct pace *pace, struct sql_expr *expr) {
     struct sql_error ignored;
-    (void)evaluate(arena, &expr, &ignored);
+    (void)evaluate(arena, pace, &expr, &ignored);
     return expr;
 }
 
@@ -424,23 +426,36 @@ enum status sql_expr_check_folded(struct arena *arena, struct sql_expr *expr,
                                   struct sql_error *error) {
     if (expr->kind == SQL_EXPR_CONST || !is_constant(expr)) return STATUS_OK;
     if (sql_expr_any(expr, has_names)) return STATUS_OK; /* it may need the catalog */
-    enum status status = evaluate(arena, &expr, error);
+    enum status status = evaluate(arena, arena_pace(arena), &expr, error);
     if (status == STATUS_OK || strncmp(error->sqlstate, "22", 2) == 0) return status;
     if (strcmp(error->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) return status; /* NaN::int */
     sql_error_clear(error);
     return STATUS_OK;
 }
 
-struct sql_expr *sql_expr_fold(struct arena *arena, struct sql_expr *expr) {
+static struct sql_expr *fold(struct arena *arena, struct pace *pace, struct sql_expr *expr) {
     enum { STEPS_A_NODE = 100 };
     if (expr->kind == SQL_EXPR_CONST) return expr;
     (void)pace_step(arena_pace(arena), STEPS_A_NODE); /* stopped: its owner sees it */
     for (uint32_t i = 0; i < expr->arg_count; i++) {
-        expr->args[i] = sql_expr_fold(arena, expr->args[i]);
+        expr->args[i] = fold(arena, pace, expr->args[i]);
     }
     if (expr->kind == SQL_EXPR_AND || expr->kind == SQL_EXPR_OR) expr = fold_and_or(arena, expr);
     if (expr->kind == SQL_EXPR_CASE) expr = fold_case(expr);
     if (is_null_call(expr)) return make_constant(arena, expr, sql_datum_null(expr->type));
     bool done = expr->kind == SQL_EXPR_CONST || !is_constant(expr);
-    return done ? expr : fold_to_constant(arena, expr);
+    return done ? expr : fold_to_constant(arena, pace, expr);
+}
+
+static enum status count_down(void *arg) {
+    int *slices_left = arg;
+    return --*slices_left > 0 ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+/* Without a pace, as when a descriptor is loaded, nothing else can run meanwhile. Expensive
+ * constants are then left to the statements that evaluate the expression. */
+struct sql_expr *sql_expr_fold(struct arena *arena, struct sql_expr *expr) {
+    int slices_left = 4;
+    struct pace limited = {.ask = count_down, .arg = &slices_left};
+    return fold(arena, arena_pace(arena) ? arena_pace(arena) : &limited, expr);
 }

@@ -81,9 +81,12 @@ SCALAR(position) {
 
 SCALAR(trim) {
     struct slice text = args[0].text, set = args[1].text;
-    while (text.len > 0 && set.len > 0 && memchr(set.data, text.data[0], set.len) != NULL)
+    bool in_set[UINT8_MAX + 1] = {0};
+    for (size_t i = 0; i < set.len; i++)
+        in_set[set.data[i]] = true;
+    while (text.len > 0 && in_set[text.data[0]])
         text = slice_from(text, 1);
-    while (text.len > 0 && set.len > 0 && memchr(set.data, text.data[text.len - 1], set.len))
+    while (text.len > 0 && in_set[text.data[text.len - 1]])
         text.len--;
     out->text = text;
     return STATUS_OK;

@@ -162,7 +162,8 @@ static size_t last_character(struct slice text) {
 
 /* Position of a character within `set`, counted in characters; -1 if it is not there. */
 static int64_t index_of_character(struct pace *pace, struct slice set, struct slice character) {
-    for (int64_t i = 0; set.len > 0 && pace_step(pace, 1); i++) {
+    enum { STEPS_A_COMPARISON = 16 };
+    for (int64_t i = 0; set.len > 0 && pace_step(pace, STEPS_A_COMPARISON); i++) {
         size_t len = sql_utf8_offset(set, 1);
         if (slice_equal(slice_of(set.data, len), character)) return i;
         set = slice_from(set, len);
