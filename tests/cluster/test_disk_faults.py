@@ -268,8 +268,10 @@ def a_node_whose_disk_hangs_can_be_stopped():
 
 
 @slow
-def a_node_whose_loop_hangs_lets_its_clients_go_unless_it_was_suspended_or_is_alone():
+def a_node_whose_loop_hangs_lets_its_clients_go_unless_it_was_suspended_or_has_the_only_copy():
     with faulty_cluster("--hang-timeout=3s") as cluster, faulty_cluster("--hang-timeout=1s", nodes=1) as alone:
+        alone.flags += ["--gateway", "--hang-timeout=0"]
+        alone.add()
         cluster[2].process.send_signal(signal.SIGSTOP)
         with cluster[1].connect():
             for node in (alone[1], cluster[1]):

@@ -61,7 +61,7 @@ def beside_a_writer(level, rows, other_write, statements):
             other.query("SET default_transaction_isolation = 'read committed'")
             while not stop.wait(0.02):
                 count += 1
-                other.query(other_write % count)
+                other.run(other_write.replace("%d", str(count)))
         return count
     with Cluster(1, flags=["--sql-memory=1G"]) as cluster, ThreadPoolExecutor(1) as pool:
         with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
@@ -89,12 +89,14 @@ INSERT = "INSERT INTO t VALUES (-%d, 0, 1)"
 def a_write_beyond_the_lock_limits_finishes_beside_a_writer():
     beside_a_writer("read committed", 120000, HIT, [FILL])
     beside_a_writer("read committed", 120000, HIT, ["BEGIN", "SELECT 1 FROM t LIMIT 1", FILL, "COMMIT"])
+    lock_first = f"SELECT FROM t WHERE id = 120000 - %d FOR UPDATE; {HIT}"
+    beside_a_writer("read committed", 120000, lock_first, ["BEGIN", FILL, "COMMIT"])
     block = f"DO $$ BEGIN {FILL}; EXCEPTION WHEN OTHERS THEN NULL; END $$"
     beside_a_writer("serializable", 120000, HIT, ["BEGIN", block, "COMMIT"])
 
 
 @slow
-def a_large_write_is_repeated_only_if_it_has_met_another_writer():
+def a_large_write_takes_its_table_lock_without_a_repetition():
     rows = 110000
     with Cluster(1, flags=["--sql-memory=1G"]) as cluster, ThreadPoolExecutor(1) as pool:
         with cluster[1].connect(timeout_s=TIMEOUT_S) as sql, cluster[1].connect(timeout_s=TIMEOUT_S) as other:

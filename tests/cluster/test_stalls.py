@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import limit_cases
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, soak, test
+from cairntest.check import equal, fails, say, skip, soak, test, within
 from cairntest.etcd_tools import Http
 from cairntest.processes import SLOW, Cluster, until
 
@@ -116,6 +116,50 @@ def long_statements_can_be_cancelled_by_a_second_client():
                 failure = pool.submit(fails, "57014", lambda: sql.query(text), "user request")
                 until("the statement ends", lambda: failure.done() or other.query(cancel).rows, PATIENCE_S)
                 failure.result()
+
+
+@test
+def a_timeout_frees_the_scan_thread():
+    """The next scan needs the only thread, so the node's processor time includes what the filter has used."""
+    def cpu_ms():
+        with open(f"/proc/{cluster[1].process.pid}/stat") as stat:
+            return 1000 * sum(map(int, stat.read().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+    if not os.path.exists("/proc/self/stat"):
+        skip("it needs Linux")
+    with Cluster(1, flags=["--scan-threads=1"]) as cluster:
+        cluster.flags.append("--gateway")
+        for node in cluster[1], cluster.add():
+            with node.connect(timeout_s=PATIENCE_S) as sql:
+                sql.run("CREATE TABLE IF NOT EXISTS t AS SELECT repeat('é', 100000) v; SET statement_timeout = 200")
+                before_ms = cpu_ms()
+                fails("57014", lambda: sql.query("SELECT count(*) FROM t WHERE btrim(v, repeat('ü', 9999) || 'é') = ''"))
+                sql.query("RESET statement_timeout")
+                equal("1", sql.query("SELECT count(*) FROM t WHERE v <> ''").value)
+                assert cpu_ms() - before_ms < 700 * SLOW
+
+
+@test
+def the_loop_is_not_held_by_the_check_of_an_expensive_index():
+    with watched_node() as (node, sql):
+        sql.query("CREATE TABLE t AS SELECT g + 0.5 AS x FROM generate_series(1, 150) g")
+        sql.query("CREATE INDEX ON t (length(translate(repeat(x::text, 100), repeat('abcdefghij', 30), '')))")
+        within(node.cluster.cairn("check", deadline_s=PATIENCE_S)[1], "1 index")
+
+
+@test
+def the_loop_is_not_held_by_an_expensive_constant_in_a_descriptor():
+    with watched_node() as (node, sql):
+        length = "length(btrim(repeat('é', 10000) || 'abc', repeat('ü', 4000) || 'é'))"
+        sql.query(f"CREATE TABLE t (x int CHECK (x = {length}))")
+        sql.query("INSERT INTO t VALUES (3)")
+        fails("23514", lambda: sql.query("INSERT INTO t VALUES (4)"))
+
+
+@test
+def the_loop_is_not_held_by_trimming_many_bytes():
+    with watched_node() as (_, sql):
+        text = "SELECT btrim((repeat('b', 500000) || 'cab')::bytea, (repeat('a', 500000) || 'b')::bytea)"
+        equal(r"\x63", sql.query(text).value)
 
 
 @test
