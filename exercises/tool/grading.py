@@ -255,6 +255,7 @@ def is_learners(frame):
 def frames(lines, most=5):
     """The innermost frames, and below them each further place in the learner's files: the first may be a given helper."""
     found = [match for match in map(FRAME.match, lines) if match and "tests/harness/" not in match[2]]
+    found = [match for match in found if not match[1].startswith("cases_of_")]  # PROPERTY_TEST's wrapper
     kept = found[:most]
     for frame in filter(is_learners, found[most:]):
         if all(frame[2] != other[2] for other in kept):

@@ -7,6 +7,8 @@
 #include <string.h>
 
 void lab_interruption_point(void);
+void lab_record_access(const char *function, const char *file, int line);
+#define LAB_RECORD_ACCESS() lab_record_access(__func__, __FILE__, __LINE__)
 
 /* A copy counts as one step for every 16 bytes. */
 #undef memcpy
@@ -21,9 +23,10 @@ void *lab_copy(void *(*copy)(void *, const void *, size_t), void *to, const void
 #undef atomic_store_explicit
 #undef atomic_load
 #undef atomic_load_explicit
-#define atomic_store(object, value) (*(object) = (value), lab_interruption_point())
+#define atomic_store(object, value)                                                                \
+    (*(object) = (value), LAB_RECORD_ACCESS(), lab_interruption_point())
 #define atomic_store_explicit(object, value, order) ((void)(order), atomic_store(object, value))
-#define atomic_load(object) (lab_interruption_point(), *(object))
+#define atomic_load(object) (lab_interruption_point(), LAB_RECORD_ACCESS(), *(object))
 #define atomic_load_explicit(object, order) ((void)(order), atomic_load(object))
 
 #endif

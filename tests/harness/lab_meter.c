@@ -20,10 +20,16 @@ enum {
 
 static uint64_t steps, last_step = LAB_SMALL_CASE_STEPS;
 
+struct access {
+    const char *function, *file; /* NULL: none */
+    int line;
+};
+
 static struct {
     void (*handler)(void *arg);
     void *arg;
     bool running;
+    struct access latest, before_switch;
 } interruption;
 
 static struct {
@@ -65,6 +71,20 @@ static _Noreturn void stop_at_limit(void) {
 void lab_interrupt(void (*handler)(void *arg), void *arg) {
     interruption.handler = handler;
     interruption.arg = arg;
+    interruption.latest = interruption.before_switch = (struct access){0};
+}
+
+void lab_record_access(const char *function, const char *file, int line) {
+    if (!interruption.running) interruption.latest = (struct access){function, file, line};
+}
+
+void lab_mark_switch(void) { interruption.before_switch = interruption.latest; }
+
+void lab_note_switch(void) {
+    struct access last = interruption.before_switch;
+    if (last.file)
+        note("the threads switch after the atomic access in %s, %s:%d", last.function, last.file,
+             last.line);
 }
 
 void lab_interruption_point(void) {

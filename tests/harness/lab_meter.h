@@ -17,6 +17,10 @@ void lab_allow(uint64_t steps);
 __attribute__((format(printf, 1, 2))) _Noreturn void lab_stop(const char *format, ...);
 /* Runs `handler` between any two steps, except those of its own calls. NULL ends that. */
 void lab_interrupt(void (*handler)(void *arg), void *arg);
+/* For a handler that acts now: remembers the last atomic access of the interrupted code. */
+void lab_mark_switch(void);
+/* Adds that access, if there is one since lab_interrupt, to the input that a failure shows. */
+void lab_note_switch(void);
 
 /* These need AddressSanitizer. Without it, the first returns 0 and the second does nothing. */
 size_t lab_heap_bytes(void);

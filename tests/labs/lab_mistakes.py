@@ -19,7 +19,8 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("checks the limit too late", "01", "table->bytes + node_bytes(key, value) >", "table->bytes >", 3, "at most"),
     ("reclaims one too many", "01", "freed_count < oldest_mark", "freed_count <= oldest_mark", 4, "after it was freed"),
     ("publishes too early", "01", "atomic_store(&node->next, next); atomic_store(link, node);",
-     "atomic_store(link, node); atomic_store(&node->next, next);", 4, "a reader runs in the middle"),
+     "atomic_store(link, node); atomic_store(&node->next, next);",
+     4, r"a reader runs in the middle.*switch after.*src/memtable.c:\d+"),
     ("reads a link twice", "01", "return gap;", "if (gap.before) gap.after = gap.before->next; return gap;",
      4, "in the middle of a reader"),
     ("never rotates", "01", "prng_u64(&table->prng)", "0", 5, "over the limit"),
@@ -48,6 +49,11 @@ MISTAKES = [Mistake(*fields) for fields in [
         assign(&scan->target, buf_slice(&scan->prefix));""", 5, "moves per key"),
 
     ("is unstable", "14", "a->source < b->source", "true", 1, r"is #\d.*expected #\d"),
+    ("trusts equal abbreviations", "14", "int order = is_null ? 0 : sql_column_compare(x, a->row, y, b->row);",
+     """int64_t sql_abbreviate(const struct sql_column *, uint32_t, struct slice *);
+        struct slice pivot = SLICE_LITERAL("z");
+        if (is_null || sql_abbreviate(x, a->row, &pivot) == sql_abbreviate(y, b->row, &pivot)) continue;
+        int order = sql_column_compare(x, a->row, y, b->row);""", 1, "aluminium sulfate is expected"),
     ("leaks an arena", "14", "arena_deinit(&sorter->output_memory);", "", 1, r"never freed.*src/sql_sorter.c:\d+"),
     ("leaks an array", "14", "mem_free(sorter->runs);", "", 2, r"never freed.*src/sql_sorter.c:\d+"),
     ("returns too much at once", "14", "&& memory->used_bytes < limit_bytes", "", 2, "budget is 2 MB"),
@@ -57,6 +63,8 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("ignores wanted", "14", "row_count / 2 > wanted", "row_count == 0", 3, "53200"),
     ("ignores a failed read", "14", "TRY(sql_tape_next(sorter->runs[run].tape, &batch, error));",
      "if (sql_tape_next(sorter->runs[run].tape, &batch, error)) batch = NULL;", 4, "temporary file fails"),
+    ("ignores a failed write", "14", "TRY(sql_tape_put(tape, sorter->queue->batch->columns, sorter->queue->row, error));",
+     "if (sql_tape_put(tape, sorter->queue->batch->columns, sorter->queue->row, error)) break;", 4, "one failed write"),
     ("does not yield", "14", "return sql_exec_pause(sorter->node, 1, error);", "return STATUS_OK;",
      4, "a million steps"),
     ("merges the same rows again and again", "14", "sorter->runs[first].level + 1", "0", 5, "limit"),

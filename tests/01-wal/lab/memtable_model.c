@@ -98,8 +98,11 @@ struct result model_read(const struct model *model, struct read read) {
 struct result table_read(const struct model *model, struct read read) {
     struct slice key = model_key(model, read.key);
     if (read.kind == GET) {
-        struct result result = {.key = key};
+        struct slice preset = SLICE_LITERAL("a default");
+        struct result result = {.key = key, .value = preset};
         result.found = memtable_get(model->table, key, &result.value);
+        assert_holds(0, result.found || slice_equal(preset, result.value),
+                     "memtable_get(%s)\n  finds nothing, but changes *value", quoted(key));
         return result;
     }
     struct memtable_iterator it = memtable_iterator_of(model->table);
@@ -131,6 +134,7 @@ static const char *describe_result(struct result result) {
 }
 
 void expect_result(const char *call, struct result expected, struct result actual) {
+    if (!same_result(expected, actual)) lab_note_switch();
     assert_holds(0, same_result(expected, actual), "%s\n  finds %s, expected %s", call,
                  describe_result(actual), describe_result(expected));
 }

@@ -61,9 +61,11 @@ static int compare_first_bytes(struct slice a, struct slice b) {
 }
 
 TEST("1", 1, the_comparator_decides_equality_and_entries_may_be_large) {
-    static const char large[70000] = "a";
+    static char large[70000];
+    memset(large, 'a', sizeof(large));
     struct slice bytes = slice_of(large, sizeof(large)), value;
     note("compare looks only at the first byte; two keys that start with \"a\" are put");
+    note("the second key and its value have %zu bytes each", sizeof(large));
     struct memtable *table =
         memtable_new(&(struct memtable_options){.compare = compare_first_bytes});
     assert_status(STATUS_OK, memtable_put(table, SLICE_LITERAL("ab"), SLICE_EMPTY));
@@ -277,6 +279,10 @@ PROPERTY_TEST("4", 3, reclaim_frees_exactly_what_was_removed_before_the_mark, 20
             note("memtable_reclaim(table, %ju), the mark after %zu changes",
                  (uintmax_t)marks[reclaimed], reclaimed);
             memtable_reclaim(model.table, marks[reclaimed]);
+        } else if (draw_chance(10)) {
+            note("memtable_reclaim(table, UINT64_MAX)");
+            memtable_reclaim(model.table, UINT64_MAX);
+            reclaimed = i + 1;
         } else if (draw_chance(5)) {
             clear(&model);
             reclaimed = i + 1;
@@ -385,6 +391,7 @@ static void read_during_write(void *arg) {
     const struct race *race = arg;
     struct model stable = race->before;
     struct memtable_iterator it = memtable_iterator_of(stable.table);
+    lab_mark_switch();
     check_racing_read(race);
     stable.entries[race->key].present &= race->after.entries[race->key].present;
     memtable_seek_first(&it);
@@ -403,7 +410,9 @@ PROPERTY_TEST("4", 3, a_reader_may_run_between_any_two_steps_of_the_writer, 500)
 
 static void write_during_read(void *arg) {
     struct race *race = arg;
-    if (--race->steps_until_write == 0) write_key(&race->after, race->key);
+    if (--race->steps_until_write != 0) return;
+    lab_mark_switch();
+    write_key(&race->after, race->key);
 }
 
 PROPERTY_TEST("4", 3, the_writer_may_run_between_any_two_steps_of_a_reader, 300) {

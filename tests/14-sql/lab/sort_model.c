@@ -5,13 +5,14 @@
 #include <stdlib.h>
 
 #include "co.h"
+#include "env_fault.h"
 #include "env_uv.h"
 #include "lab_meter.h"
 #include "mem.h"
 #include "property.h"
 
 static const enum sql_type types[COLUMNS] = {SQL_INT8, SQL_TEXT, SQL_INT4, SQL_TEXT};
-static struct env *env;
+static struct env *env, *faulty_env;
 static const char *spill_dir;
 static uint64_t kept_bytes; /* by sorters that were reset and closed */
 
@@ -25,6 +26,7 @@ void on_coroutine(void (*body)(void)) {
     struct log log;
     log_init_null(&log);
     env = env_uv_new(&log);
+    faulty_env = env_fault_new(env, 0);
     spill_dir = harness_tmpdir();
     struct co_pool *pool = co_pool_new(env, 1);
     lab_allow(LAB_SMALL_CASE_STEPS);
@@ -32,6 +34,7 @@ void on_coroutine(void (*body)(void)) {
     env_run(env);
     env_uv_settle(env);
     co_pool_free(pool);
+    env_fault_free(faulty_env);
     env_uv_free(env);
     if (kept_bytes == 0) return;
     note("sql_sorter_reset; the execution closes");
@@ -58,6 +61,11 @@ struct sorting *sorting_new(void) {
     s->key_count = 1;
     s->wanted = UINT64_MAX;
     return s;
+}
+
+struct env *sorting_use_faulty_disk(struct sorting *s) {
+    s->space.env = faulty_env;
+    return faulty_env;
 }
 
 void sorting_start(struct sorting *s) {

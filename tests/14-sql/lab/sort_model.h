@@ -34,6 +34,8 @@ void on_coroutine(void (*body)(void));
 
 /* Ascending by a, with a spill space and without limits. Change that before sorting_start. */
 struct sorting *sorting_new(void);
+/* Puts the temporary file on an env of env_fault.h, which lasts until on_coroutine returns. */
+struct env *sorting_use_faulty_disk(struct sorting *s);
 void sorting_start(struct sorting *s);
 void sorting_reset(struct sorting *s);
 void sorting_free(struct sorting *s);

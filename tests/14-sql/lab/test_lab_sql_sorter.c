@@ -2,6 +2,7 @@
 #include "sql_sorter.h"
 
 #include "co.h"
+#include "env_fault.h"
 #include "lab_meter.h"
 #include "mem.h"
 #include "property.h"
@@ -12,6 +13,7 @@ enum {
     MB = 1024 * KB,
     WORK_BYTES = 64 * KB,
     WIDE_BYTES = 66000,
+    EVERY_CASE = 0, /* as in EXHAUSTIVE_TEST */
     LARGE_CASE_STEPS = 200000000
 };
 
@@ -172,42 +174,62 @@ SORT_TEST("1", many_rows_that_fit_in_memory_are_not_spilled) {
     }
 }
 
-SORT_TEST("1", rows_may_have_any_number_of_columns_of_any_type) {
+/* Sorts three rows by their last column, and expects them in reverse order. */
+static void check_reversal(const enum sql_type *types, uint32_t columns, const char *const texts[3],
+                           bool descending) {
+    uint32_t row = 3;
+    note("%s, %s and %s are sorted %s, in %u column(s)", texts[0], texts[1], texts[2],
+         descending ? "DESC" : "ASC", columns);
+    struct sorting *s = sorting_new();
+    struct sql_batch input, *batch;
+    sql_batch_init(&input, &s->exec.arena, types, columns, row);
+    sql_batch_set_rows(&input, row);
+    for (uint32_t cell = 0; cell < columns * row; cell++) {
+        struct sql_datum value;
+        struct sql_typed type = SQL_TYPED(types[cell / row]);
+        expect_ok(s, sql_datum_parse(&s->exec.arena, NULL, type, slice_of_string(texts[cell % row]),
+                                     &value, &s->error));
+        sql_column_set(&input.columns[cell / row], cell % row, &value);
+    }
+    s->keys[0].column = columns - 1;
+    s->keys[0].descending = descending;
+    s->sorter = sql_sorter_new(&s->node, types, columns, s->keys, columns > 0);
+    expect_ok(s, sql_sorter_add(s->sorter, &input, UINT64_MAX, &s->error));
+    while (row > 0) {
+        expect_ok(s, sql_sorter_next(s->sorter, &batch, &s->error));
+        assert_holds(0, batch && batch->row_count <= row, "the output does not have three rows");
+        for (uint32_t at = 0; at < batch->row_count; at++, row--)
+            for (uint32_t c = 0; c < columns; c++)
+                assert_holds(
+                    0, sql_column_compare(&batch->columns[c], at, &input.columns[c], row - 1) == 0,
+                    "column %u has another value where %s is expected", c, texts[row - 1]);
+    }
+    sorting_free(s);
+}
+
+SORT_PROPERTY("1", rows_may_have_any_number_of_numeric_and_float_columns, EVERY_CASE) {
     static const char *const texts[] = {"10.5", "9.25", "-3"};
     static const uint32_t column_counts[] = {0, 1, 300};
     enum sql_type types[300];
     for (size_t c = 0; c < ARRAY_LEN(types); c++)
         types[c] = c % 2 ? SQL_FLOAT8 : SQL_NUMERIC;
-    for (size_t i = 0; i < ARRAY_LEN(column_counts); i++) {
-        uint32_t columns = column_counts[i], row = ARRAY_LEN(texts);
-        note("10.5, 9.25 and -3 are sorted, in %u columns of numeric and float8", columns);
-        struct sorting *s = sorting_new();
-        struct sql_batch input, *batch;
-        sql_batch_init(&input, &s->exec.arena, types, columns, row);
-        sql_batch_set_rows(&input, row);
-        for (uint32_t cell = 0; cell < columns * row; cell++) {
-            struct sql_datum value;
-            struct sql_typed type = SQL_TYPED(types[cell / row]);
-            expect_ok(s, sql_datum_parse(&s->exec.arena, NULL, type,
-                                         slice_of_string(texts[cell % row]), &value, &s->error));
-            sql_column_set(&input.columns[cell / row], cell % row, &value);
-        }
-        s->keys[0].column = columns - 1;
-        s->sorter = sql_sorter_new(&s->node, types, columns, s->keys, columns > 0);
-        expect_ok(s, sql_sorter_add(s->sorter, &input, UINT64_MAX, &s->error));
-        while (row > 0) {
-            expect_ok(s, sql_sorter_next(s->sorter, &batch, &s->error));
-            assert_holds(0, batch && batch->row_count <= row,
-                         "the output does not have three rows");
-            for (uint32_t at = 0; at < batch->row_count; at++, row--)
-                for (uint32_t c = 0; c < columns; c++)
-                    assert_holds(
-                        0,
-                        sql_column_compare(&batch->columns[c], at, &input.columns[c], row - 1) == 0,
-                        "column %u has another value where %s is expected", c, texts[row - 1]);
-        }
-        sorting_free(s);
-    }
+    check_reversal(types, draw_from(column_counts), texts, false);
+}
+
+/* These have equal abbreviations, or overflow if they are subtracted or negated. */
+SORT_PROPERTY("1", keys_may_be_extreme_or_differ_only_at_their_end, EVERY_CASE) {
+    static const struct example {
+        enum sql_type type;
+        const char *texts[3];
+        bool descending;
+    } examples[] = {
+        {SQL_TEXT, {"zinc", "aluminium sulfide", "aluminium sulfate"}, false},
+        {SQL_NUMERIC, {"1", "1.00000000000000000001", "1.00000000000000000002"}, true},
+        {SQL_INT8, {"9223372036854775807", "0", "-9223372036854775808"}, false},
+        {SQL_INT8, {"-9223372036854775808", "0", "9223372036854775807"}, true},
+    };
+    struct example example = draw_from(examples);
+    check_reversal(&example.type, 1, example.texts, example.descending);
 }
 
 SORT_TEST("1", a_sorter_that_is_used_again_does_not_grow) {
@@ -273,6 +295,10 @@ SORT_TEST("3", few_wanted_rows_need_little_memory) {
         note("wanted = 25");
         expect_ok(s, sort_within(s, 2, (struct input){12000, 500, 300, order}));
         assert_holds(0, !budget_exceeded(&s->memory, 0), "the sorter is over its budget");
+        note("sql_sorter_reset; then one row is sorted, which is greater than all of those");
+        sorting_reset(s);
+        expect_ok(s, sorting_add(s, &(struct row){.a = 20000}, 1, false));
+        expect_ok(s, sorting_check(s));
         sorting_free(s);
     }
 }
@@ -291,6 +317,24 @@ SORT_TEST("4", a_sort_that_cannot_spill_runs_out_of_memory) {
     struct sorting *s = sorting_new();
     s->exec.spill.space = NULL;
     expect_error(s, "53200", sort_within(s, 2, (struct input){1000, 1000, 10000, SCATTERED}));
+    sorting_free(s);
+}
+
+/* Later writes succeed, so they cannot make up for a status that was ignored. */
+SORT_PROPERTY("4", one_failed_write_is_returned_and_leaks_nothing, EVERY_CASE) {
+    struct sorting *s = sorting_new();
+    struct env *disk = sorting_use_faulty_disk(s);
+    size_t operation = draw_below(40);
+    env_fault_arm(disk, FAULT_WRITE_ERROR, operation);
+    s->exec.work_bytes = WORK_BYTES;
+    note("work_mem is 64 kB; one sql_tape_put or sql_tape_finish fails, after %zu file operations",
+         operation);
+    enum status status =
+        sort_generated(s, (struct input){SQL_SPILL_WAYS + 1, 1, WIDE_BYTES, DESCENDING});
+    if (env_fault_operations(disk) > operation)
+        expect_error(s, "58030", status);
+    else
+        expect_ok(s, status);
     sorting_free(s);
 }
 
@@ -365,6 +409,7 @@ SORT_TEST("4", a_long_sort_lets_other_statements_run) {
         struct sorting *s = sorting_new();
         struct pauses pauses = {.row_budget = 1e12};
         s->exec.work_bytes = spills ? WORK_BYTES : 0;
+        if (spills) note("that has passed in memory; now work_mem is 64 kB");
         s->node.row_budget = &pauses.row_budget;
         s->pace.ask = run_another_sort;
         lab_allow(LARGE_CASE_STEPS);
