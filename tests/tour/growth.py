@@ -113,13 +113,13 @@ def shard(database: Database) -> None:
     database.expect(f"merge 1 {right}")
     right = re.findall(r"range (\d+)", database.match("split m", halves))[1]
     database.expect(f"move {right} 1 0")
-    database.match("ranges", halves)
+    database.match("ranges", halves + "on nodes 2 3, .*")
     database.expect("scan", "apple = 100\nstone = granite")
 
 
 def read_the_past(database: Database) -> None:
     database.expect("put stone marble")
-    versions = database.match("versions stone", r"@\d+ marble\n@\d+ granite")
+    versions = database.match("versions stone", r"@\S+ marble\n@\S+ granite")
     database.expect(f"get stone {versions.split()[2]}", "granite")
 
 

@@ -7,6 +7,7 @@
 #include "agree.pb-c.h"
 #include "log_limit.h"
 #include "mem.h"
+#include "raft_internal.h"
 #include "raft_wire.h"
 
 enum { LINE_MAX_BYTES = 64 * 1024, CALL_TIMEOUT_S = 2, TURN_ROUNDS_MAX = 8 };
@@ -91,6 +92,17 @@ static void step_surely(struct agree *agree, struct raft_event event) {
 
 static void on_timer(void *arg) { step_surely(arg, (struct raft_event){.type = RAFT_EVENT_TICK}); }
 
+/* Raft assumes that a follower keeps what it has acknowledged, and never sends it again. These
+ * nodes lose their log when they restart, so the leader must start over with such a follower. A
+ * shell with a disk does not need this. */
+static void detect_lost_log(struct raft *raft, const struct raft_message *reply) {
+    if (reply->type != RAFT_MESSAGE_APPEND_REPLY || !reply->reject) return;
+    if (raft->role != RAFT_LEADER || reply->term != raft->term) return;
+    struct progress *follower = raft_quorum_peer(&raft->quorum, reply->from);
+    if (follower != NULL && reply->log_index <= follower->match)
+        progress_reset(follower, reply->log_index + 1, raft->now_ns);
+}
+
 static void on_raft_message(void *arg, const struct rpc_identity *from, struct slice bytes) {
     struct agree *agree = arg;
     struct arena arena;
@@ -99,6 +111,7 @@ static void on_raft_message(void *arg, const struct rpc_identity *from, struct s
     arena_init(&arena, RAFT_WIRE_MEMORY_BYTES);
     enum status status = raft_wire_decode(bytes, &arena, &wire);
     if (status == STATUS_OK && !raft_credible(agree->raft, &wire.message)) status = STATUS_INVALID;
+    if (status == STATUS_OK) detect_lost_log(agree->raft, &wire.message);
     if (status == STATUS_OK)
         status =
             step(agree, (struct raft_event){.type = RAFT_EVENT_MESSAGE, .message = &wire.message},

@@ -16,10 +16,6 @@ static void server_flags(unsigned node, const char **flags) {
 static enum status restart_and_warn(void *arg, const struct slice *words, struct error *error) {
     TRY(launcher_restart(arg, words, error));
     puts("warning: a restarted node has forgotten its vote and its log, which is unsafe");
-    int64_t node;
-    if (shell_parse_integer(words[1], &node))
-        puts("warning: the leader does not resend acknowledged entries, so the node may not catch "
-             "up until the next election");
     return STATUS_OK;
 }
 

@@ -103,17 +103,21 @@ void range_print(const struct range_descriptor *range) {
     print_span(range->start, range->end);
 }
 
-static void print_descriptor(const struct range_descriptor *range) {
-    range_print(range);
-    printf(", epoch %" PRIu64 ", on nodes", range->epoch);
+static void print_replicas(const struct range_descriptor *range) {
+    fputs(", on nodes", stdout);
     for (size_t i = 0; i < range->replica_count; i++)
         printf(" %" PRIu64 "%s", range->replicas[i].node_id,
                range->replicas[i].learner ? " (learns)" : "");
+}
+
+static void print_descriptor(const struct range_descriptor *range) {
+    range_print(range);
+    printf(", epoch %" PRIu64, range->epoch);
+    print_replicas(range);
     putchar('\n');
 }
 
-static void print_with_leader(const struct range_descriptor *range, uint64_t leader) {
-    range_print(range);
+static void print_leader(uint64_t leader) {
     if (leader != 0)
         printf(", led by node %" PRIu64 "\n", leader);
     else
@@ -168,7 +172,8 @@ static enum status run_local_ranges(void *arg, const struct slice *words, struct
     for (size_t i = 0; i < reports->n_reports; i++) {
         struct range_descriptor range;
         TRY(range_descriptor_from_wire(reports->reports[i]->range, &range, error));
-        print_with_leader(&range, reports->reports[i]->leader);
+        range_print(&range);
+        print_leader(reports->reports[i]->leader);
     }
     return STATUS_OK;
 }
@@ -179,7 +184,9 @@ static enum status run_ranges(void *arg, const struct slice *words, struct error
     (void)arg, (void)words;
     do {
         TRY(describe(range.end, &range, error));
-        print_with_leader(&range, kv_locate(shell_router, range.start, false).leader);
+        range_print(&range);
+        print_replicas(&range);
+        print_leader(kv_locate(shell_router, range.start, false).leader);
     } while (range.end.len > 0);
     return STATUS_OK;
 }
@@ -231,6 +238,10 @@ static enum status run_move(void *arg, const struct slice *words, struct error *
     TRY(parse_id(words[1], &message.range, error));
     TRY(parse_id(words[2], &message.remove_node, error));
     TRY(parse_id(words[3], &message.add_node, error));
+    /* The range would wait for that node for ever. Only `make run` knows all the nodes. */
+    unsigned nodes = shell.top.servers;
+    if (nodes > 0 && (message.remove_node > nodes || message.add_node > nodes))
+        return error_set(error, STATUS_INVALID, "expected a node from 1 to %u, or 0", nodes);
     return shell_acknowledge(ask_leader(METHOD_RANGE_MOVE, &message.base, error));
 }
 
@@ -337,11 +348,12 @@ static enum status run_draw(void *arg, const struct slice *words, struct error *
 
 static const char split_usage[] = "split KEY            start a new range at the key";
 static const char merge_usage[] = "merge LEFT RIGHT     merge two adjacent ranges";
-static const char move_usage[] = "move RANGE FROM TO   move a replica between nodes; 0: none";
+static const char move_usage[] =
+    "move RANGE FROM TO   move a replica; TO 0 only removes, FROM 0 only adds";
 
 const struct prompt_command sharding_commands[] = {
     {"ranges", 1, 1, run_ranges,
-     "ranges               list the ranges and their leaders; status shows the first's"},
+     "ranges               list the ranges, their replicas and their leaders"},
     {"split", 2, 2, run_split, split_usage},
     {"merge", 3, 3, run_merge, merge_usage},
     {"move", 4, 4, run_move, move_usage},

@@ -3,10 +3,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
 
 #include "mvcc_commands.h"
 
-enum { VERSIONS_MAX = 1000 };
+enum { VERSIONS_MAX = 1000, LAST_DIGIT_NS = 10000 };
+#define SECONDS_FORMAT "@%Y-%m-%dT%H:%M:%S"
 
 /* A timestamp of 0 means now. */
 static enum status read_at(struct slice key, hlc_timestamp timestamp,
@@ -74,15 +77,37 @@ static enum status scan(void *arg, struct slice start, struct slice end, prompt_
 const struct prompt_store versioned_keys = {
     .put = put, .get = get, .delete_key = delete_key, .scan = scan};
 
+/* The time in UTC and the counter, as in "@2027-01-01T12:00:00.06308+0"; in shell.arena. */
+static const char *format_timestamp(hlc_timestamp timestamp) {
+    uint64_t wall_ns = hlc_to_wall_ns(timestamp);
+    time_t seconds = (time_t)(wall_ns / NS_PER_S);
+    struct tm utc;
+    char text[32];
+    (void)strftime(text, sizeof(text), SECONDS_FORMAT, gmtime_r(&seconds, &utc));
+    return arena_printf(&shell.arena, "%s.%05" PRIu64 "+%" PRIu64, text,
+                        wall_ns % NS_PER_S / LAST_DIGIT_NS, timestamp & UINT16_MAX);
+}
+
+/* Accepts what format_timestamp prints, or its whole seconds. Returns 0 if the text is invalid. */
+static hlc_timestamp parse_timestamp(const char *text) {
+    struct tm utc = {0};
+    char *rest = strptime(text, SECONDS_FORMAT, &utc);
+    if (rest == NULL) return 0;
+    uint64_t wall_ns = (uint64_t)timegm(&utc) * NS_PER_S;
+    /* The fraction was rounded down, and hlc_from_wall rounds down again. */
+    if (*rest == '.') wall_ns += (strtoull(rest + 1, &rest, 10) + 1) * LAST_DIGIT_NS;
+    hlc_timestamp timestamp = hlc_from_wall(wall_ns) + strtoull(rest, NULL, 10);
+    return strncmp(format_timestamp(timestamp), text, strlen(text)) == 0 ? timestamp : 0;
+}
+
 static enum status run_get_at(void *arg, const struct slice *words, struct error *error) {
     const Cairn__KvValue *version;
-    int64_t timestamp;
+    hlc_timestamp timestamp = parse_timestamp(shell_printable(words[2]));
     (void)arg;
-    if (!slice_has_prefix(words[2], SLICE_LITERAL("@")) ||
-        !shell_parse_integer(slice_from(words[2], 1), &timestamp) || timestamp < 1)
+    if (timestamp == 0)
         return error_set(error, STATUS_INVALID,
                          "usage: get KEY [@T]; versions KEY lists timestamps");
-    TRY(read_at(words[1], (hlc_timestamp)timestamp, &version, error));
+    TRY(read_at(words[1], timestamp, &version, error));
     puts(version->found ? shell_printable(rpc_slice(version->value)) : NO_SUCH_KEY);
     return STATUS_OK;
 }
@@ -94,7 +119,7 @@ static enum status run_versions(void *arg, const struct slice *words, struct err
     TRY(read_at(words[1], 0, &version, error));
     if (version->timestamp == 0) puts(NO_SUCH_KEY);
     for (int count = 0; version->timestamp != 0 && count < VERSIONS_MAX; count++) {
-        printf("@%" PRIu64 " %s\n", version->timestamp,
+        printf("%s %s\n", format_timestamp(version->timestamp),
                version->found ? shell_printable(rpc_slice(version->value)) : "(deleted)");
         enum status status = read_at(words[1], version->timestamp - 1, &version, error);
         if (status == STATUS_CONFLICT) return STATUS_OK; /* any older ones have been collected */

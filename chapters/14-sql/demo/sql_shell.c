@@ -49,7 +49,7 @@ static void execute(struct slice script) {
 
 /* Reads lines until the statement ends. It stops collecting above SCRIPT_BYTES_MAX. */
 static void read_script(const char *line, struct buf *script) {
-    for (; line != NULL; line = shell_read(line_editor_read, "  -> ")) {
+    for (; line != NULL; line = shell_read(line_editor_read, "(end with ;) ")) {
         if (script->len <= SCRIPT_BYTES_MAX) buf_printf(script, "%s\n", line);
         if (strchr(line, ';') == NULL) continue;
         if (script->len > SCRIPT_BYTES_MAX || query_is_complete(buf_slice(script))) return;
