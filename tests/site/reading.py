@@ -74,9 +74,10 @@ def search_ranks_phrases_first_and_solutions_last(site):
 
 def the_menu_shows_the_current_page(site):
     with Browser(1280, 720) as browser:
-        browser.open(os.path.join(site, "chapters", "19-search", "1-an-inverted-index.html"))
-        browser.wait("document.querySelector('.md-sidebar--primary a.md-nav__link--active')"
-                     ".getBoundingClientRect().bottom < innerHeight", "the lesson in the menu")
+        for page, tag in ("1-an-inverted-index.html", "a"), ("index.html", "div"):
+            browser.open(os.path.join(site, "chapters", "19-search", page))
+            browser.wait(f"document.querySelector('.md-sidebar--primary {tag}.md-nav__link--active')"
+                         ".getBoundingClientRect().bottom < innerHeight", f"{page} in the menu")
         return browser.complaints()
 
 

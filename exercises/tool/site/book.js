@@ -43,7 +43,7 @@
   /* The theme limits the menu's height some time after the page has loaded. */
   function showCurrentPageInMenu() {
     const menu = document.querySelector(".md-sidebar--primary .md-sidebar__scrollwrap");
-    const link = [...menu?.querySelectorAll("a.md-nav__link--active") ?? []].findLast((each) => each.offsetParent);
+    const link = [...menu?.querySelectorAll(".md-nav__link--active") ?? []].findLast((each) => each.offsetParent);
     if (!link) return;
     new ResizeObserver((_, observer) => {
       if (!menu.style.height) return;
