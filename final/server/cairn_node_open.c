@@ -45,9 +45,14 @@ static void find_segment(void *found, const char *name) {
 
 bool cairn_node_is_alone(const struct cairn_node *node) {
     if (node->options.gateway) return false;
-    for (size_t i = 0; node->peers && i < peers_count(node->peers); i++)
-        if (!node->roster || !node_roster_is_gateway(node->roster, peers_at(node->peers, i)))
-            return false;
+    /* A peer that is missing from the roster has only just joined, and has no data yet. */
+    bool has_roster =
+        node->roster && node_roster_find(node->roster, log_store_node(node->log)->node_id);
+    for (size_t i = 0; node->peers && i < peers_count(node->peers); i++) {
+        if (!has_roster) return false;
+        const struct node_row *row = node_roster_find(node->roster, peers_at(node->peers, i));
+        if (row && !row->gateway) return false;
+    }
     return true;
 }
 
