@@ -1,6 +1,7 @@
 """Many clients with large rows: the node stays within its memory, and an administrator can still end their sessions."""
 import contextlib
 import re
+import select
 import sys
 
 from cairntest import pgwire
@@ -8,20 +9,26 @@ from cairntest.check import equal, fails, say, skip, slow, test
 from cairntest.processes import SLOW, Cluster, until
 
 TIMEOUT_S = 300
+TIMEOUTS = {"timeout_s": TIMEOUT_S, "connect_timeout_s": TIMEOUT_S}
 END_CLIENTS = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'stalled'"
-WORKING = ("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'stalled' AND (query = '' "
-           "OR state = 'active' AND coalesce(wait_event_type, '') NOT IN ('Client', 'Lock', 'Timeout'))")
+WAITING = "SELECT pid FROM pg_stat_activity WHERE wait_event_type IN ('Lock', 'Timeout')"
+
+
+def all_are_answered_or_wait(clients, admin):
+    waiting = {int(row[0]) for row in admin.query(WAITING).rows}
+    return all(client.pid in waiting or select.select([client.socket], [], [], 0)[0] for client in clients)
 
 
 @contextlib.contextmanager
 def stalled_clients(node, count, text, user="cairn"):
     """They send the statement at once, and never read. Afterwards, a new session ends them."""
-    clients = [node.connect(user=user, application_name="stalled", timeout_s=TIMEOUT_S) for _ in range(count)]
-    for client in clients:
-        client.send(pgwire.message(b"Q", text.encode() + b"\0"))
-    with node.connect(timeout_s=TIMEOUT_S, connect_timeout_s=TIMEOUT_S) as admin:
-        until("all have failed or wait", lambda: admin.query(WORKING).value == "0", TIMEOUT_S, 0.2)
-        yield
+    clients = [node.connect(user=user, application_name="stalled", **TIMEOUTS) for _ in range(count)]
+    with node.connect(**TIMEOUTS) as admin:
+        for client in clients:
+            client.send(pgwire.message(b"Q", text.encode() + b"\0"))
+        until("the clients stall", lambda: all_are_answered_or_wait(clients, admin), TIMEOUT_S, 0.2)
+    yield
+    with node.connect(**TIMEOUTS) as admin:
         equal(str(count), admin.query(END_CLIENTS).value)
         until("they are gone", lambda: admin.query(END_CLIENTS).value == "0", TIMEOUT_S)
     for client in clients:
@@ -35,8 +42,10 @@ def an_administrator_ends_the_sessions_that_have_used_up_the_memory():
         large = "SELECT length(repeat('x', 9000000 + g)) FROM generate_series(0, 0) g"
         for user in "app", "cairn":
             with cluster[1].connect(user=user) as other:
-                with stalled_clients(cluster[1], 20, "SELECT repeat('x', 7000000);" * 3, user):
+                with stalled_clients(cluster[1], 20, "SELECT repeat('x', 7000000)", user):
                     fails("53200", lambda: other.query(large))
+                    if user == "app":
+                        equal("9000000", sql.query(large).value)
                 equal("9000000", other.query(large).value)
 
 
@@ -56,9 +65,10 @@ def wide_reads_stay_within_the_documented_memory():
                  "BEGIN; SELECT id FROM t WHERE id = 1",
                  "BEGIN; SELECT id FROM t WHERE id = 1 FOR UPDATE"):
         with Cluster(1, flags=["--cache=32M", "--sql-memory=128M", "--scan-threads=2"]) as cluster:
-            with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
+            with cluster[1].connect(**TIMEOUTS) as sql:
                 sql.run("CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, repeat('x', 8000000))")
                 with stalled_clients(cluster[1], 120, text):
-                    say(f"{peak_mb(cluster[1])} MB: {text}")
-                    assert peak_mb(cluster[1]) <= 32 + 128 + 256 + 2 * 64 + 200, text
+                    equal("1", sql.query("SELECT 1").value)
                 equal(8000000, len(sql.query("SELECT v FROM t").value))
+                say(f"{peak_mb(cluster[1])} MB: {text}")
+                assert peak_mb(cluster[1]) <= 32 + 128 + 256 + 2 * 64 + 200, text

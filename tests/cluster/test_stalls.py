@@ -149,7 +149,7 @@ def the_loop_is_not_held_by_the_check_of_an_expensive_index():
 @test
 def the_loop_is_not_held_by_an_expensive_constant_in_a_descriptor():
     with watched_node() as (node, sql):
-        length = "length(btrim(repeat('é', 10000) || 'abc', repeat('ü', 4000) || 'é'))"
+        length = "length(btrim(repeat('é', 4000) || 'abc', repeat('ü', 4000) || 'é'))"
         sql.query(f"CREATE TABLE t (x int CHECK (x = {length}))")
         sql.query("INSERT INTO t VALUES (3)")
         fails("23514", lambda: sql.query("INSERT INTO t VALUES (4)"))

@@ -87,6 +87,13 @@ static bool may_read_cache(const struct evaluation *evaluation) {
     return !evaluation->reader.snapshot && !evaluation->on_follower;
 }
 
+/* Many clients may ask for a large value in one turn of the loop, so a lane copies it. */
+static bool is_too_large_for_loop(const struct evaluation *evaluation, struct slice value) {
+    enum { VALUE_BYTES_MAX = 1024 * 1024 };
+    return value.len > VALUE_BYTES_MAX && evaluation->reader.no_wait &&
+           evaluation->command->kind == COMMAND_READ;
+}
+
 static enum status read_values(struct evaluation *evaluation, const struct recent_writes *recent,
                                const struct row_shelf *shelf, hlc_timestamp timestamp,
                                const Cairn__KvGet *request, Cairn__KvGetReply *reply,
@@ -107,6 +114,8 @@ static enum status read_values(struct evaluation *evaluation, const struct recen
         struct slice key = rpc_slice(request->keys[i]);
         status = mvcc_cached_read(&points, shelf, recent, key, timestamp, &version, error);
         out->timestamp = version.timestamp;
+        if (status == STATUS_OK && is_too_large_for_loop(evaluation, version.value))
+            status = STATUS_WOULD_BLOCK;
         if (status != STATUS_OK || !version.found) continue;
         bytes += version.value.len;
         if (bytes > MVCC_MAX_REPLY_BYTES)
@@ -213,6 +222,11 @@ static enum status read_page(struct evaluation *evaluation, struct empty_view *v
     struct mvcc_scan *scan = skip.rows;
     size_t bytes = 0, visited = 0;
     while (skip_scan_step(&skip) && mvcc_scan_decode_key(scan)) {
+        if (!mvcc_scan_is_tombstone(scan) &&
+            is_too_large_for_loop(evaluation, mvcc_scan_value(scan))) {
+            skip_scan_deinit(&skip);
+            return STATUS_WOULD_BLOCK;
+        }
         struct slice resume;
         if (mvcc_gaps_contain(request, mvcc_scan_key(scan), &resume)) {
             skip_scan_seek(&skip, resume);
