@@ -45,7 +45,7 @@ def a_restore_omits_defaults_that_use_temporary_sequences():
 
 SCHEMA = """
 CREATE TYPE mood AS ENUM ('sad', 'ok');
-CREATE DOMAIN word text NOT NULL CHECK (VALUE <> '');
+CREATE DOMAIN word text NOT NULL DEFAULT 'nobody' CHECK (VALUE <> '');
 CREATE SCHEMA app;
 CREATE TABLE app.users (id serial PRIMARY KEY, name word UNIQUE, m mood) WITH (hash_shards = 3, replicas = 5);
 CREATE TABLE log (who int REFERENCES app.users, what text CHECK (what <> ''));
