@@ -8,6 +8,7 @@
 # as a game that is played to the end. The suite in its lab/ needs instrumented code, so only `make lab` runs it.
 SUITE_DIRS  := $(sort $(patsubst tests/%/,%,$(dir $(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/model/test_*.c tests/*/lab/test_*.c))))
 SUITE_BINS := $(foreach t,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(wildcard tests/$(t)/test_*.c)))
+LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
 HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c tests/harness/property.c tests/harness/event_log.c))
 
 $(foreach d,$(sort harness $(SUITE_DIRS)),\
@@ -51,7 +52,7 @@ $(call object,$(wildcard tests/*/test_*.c tests/*/reference/test_*.c tests/*/lab
 # for the lessons also the suites, so that a transcript of `make grade` builds nothing.
 test_dirs      := $(notdir $(patsubst %/,%,$(wildcard tests/*/)))
 picked_dirs    := $(if $(CH),$(filter $(CH) $(CH)-%,$(test_dirs)),$(test_dirs))
-picked_suites  := $(filter $(foreach d,$(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model),$(patsubst %,$(B)/tests/$(d)/%,$(if $(SUITE),$(SUITE) test_$(SUITE),%))),$(SUITE_BINS))
+picked_suites  := $(filter $(foreach d,$(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model),$(patsubst %,$(B)/tests/$(d)/%,$(if $(SUITE),$(SUITE) test_$(SUITE),%))),$(filter-out $(LAB_BINS),$(SUITE_BINS)))
 tested_dirs    := $(if $(SUITE),$(sort $(foreach s,$(picked_suites:$(B)/tests/%=%),$(firstword $(subst /, ,$(s))))),$(picked_dirs))
 
 # The files tests/*/jobs say which scripts run when (tests/harness/jobs.py).
