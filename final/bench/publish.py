@@ -23,6 +23,7 @@ from recorded import Record
 README, CHART, VARIES = "README.md", "diagrams/bench-summary.svg", "varies"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
+NOISE = 1.2  # ratios below this do not repeat
 
 Cells = dict[str, Optional[float]]  # by column
 
@@ -49,7 +50,11 @@ LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {s
 
 HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
 SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
-IN_README = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, TPCH, PUTS]
+IN_README = [READS._replace(label="pgbench select-only, per second"),
+             TPCB._replace(label="pgbench tpcb-like, read committed, per second"),
+             SERIALIZABLE._replace(label="the same, serializable, with ten hot rows"),
+             TPCC._replace(label="sysbench-tpcc, two warehouses, per second"), LOAD,
+             TPCH._replace(label="TPC-H queries at scale 0.1, geometric mean, ms"), PUTS]
 SECTIONS = {
     "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
                  for event in ("until writes resume", "until all have a leader")],
@@ -80,8 +85,8 @@ def speed(record: Record, row: Row, column: str = THREE_NODES) -> float | None:
 
 
 def in_words(factor: float) -> str:
-    times = two_digits(max(factor, 1 / factor))
-    return "as fast" if times == "1" else f"{times} times {'faster' if factor > 1 else 'slower'}"
+    times = max(factor, 1 / factor)
+    return "about equal" if times < NOISE else f"{two_digits(times)} times {'faster' if factor > 1 else 'slower'}"
 
 
 def cell(cells: Cells, column: str) -> str:
@@ -131,13 +136,15 @@ def scale_out(record: Record) -> str:
         return ""
     nine, three = (record["model"]["figures"][column] for column in (model_report.NINE_NODES, THREE_NODES))
     gains = [nine[name] / three[name] for name in TRANSACTIONS]
-    return f"nine nodes serve {two_digits(min(gains))} to {two_digits(max(gains))} times as many transactions as three"
+    errors = [record["calibration"]["errors"][THREE_NODES][name] for name in TRANSACTIONS]
+    return (f"nine nodes serve {two_digits(min(gains))} to {two_digits(max(gains))} times as many transactions as "
+            f"three (its error is {min(errors):+d} to {max(errors):+d} % at three nodes, and unchecked beyond)")
 
 
-def worst_query(record: Record) -> float:
+def query_speeds(record: Record) -> list[float]:
     figures = record["tpch"]["figures"]
-    return float(min(theirs / ours for query, theirs in figures[BASELINE].items()
-                     if theirs and (ours := figures[THREE_NODES][query])))
+    return [theirs / ours for query, theirs in figures[BASELINE].items()
+            if theirs and (ours := figures[THREE_NODES][query])]
 
 
 def sentences(record: Record) -> list[str]:
@@ -156,12 +163,12 @@ def sentences(record: Record) -> list[str]:
         found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log and the "
                      "storage engine of each replica, whereas PostgreSQL sorts an index and writes its pages once.")
     if tpch := speed(record, TPCH):
-        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average, and "
-                     f"{in_words(worst_query(record))} at worst: filters and aggregates run in parallel at the ranges, "
-                     "but large tables are joined on one thread.")
+        speeds = query_speeds(record)
+        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average, and range from "
+                     f"{in_words(min(speeds))} to {in_words(max(speeds))}.")
     clauses = []
     if gains := scale_out(record):
-        clauses.append(f"in a [model](#capacity), {gains}, because each stores only a third of the ranges")
+        clauses.append(f"in a [model](#capacity), {gains}")
     if failover_s := lookup(record, FAILOVER)[1].get(THREE_NODES):
         clauses.append(f"writes resume {two_digits(failover_s)} s after a node is killed, which is the time to miss "
                        "its heartbeats and elect new leaders")
@@ -205,9 +212,11 @@ def bullets(items: list[str]) -> str:
 def runs(record: Record) -> list[str]:
     parts = {name: entry for name, entry in record.items() if "machine" in entry}
     machines = list(dict.fromkeys(entry["machine"] for entry in parts.values()))
+    methods = {name: f"`{name}`: {entry['method'].removeprefix('Median of 3 rounds; ')}"
+               for name, entry in parts.items()}
     if len(machines) == 1:
-        return [f"The machine has {machines[0]}.", bullets([f"`{name}`: {e['method']}" for name, e in parts.items()])]
-    return [bullets([f"`{name}`: {entry['method']} On {entry['machine']}." for name, entry in parts.items()])]
+        return [f"The machine has {machines[0]}.", bullets(list(methods.values()))]
+    return [bullets([f"{methods[name]} On {entry['machine']}." for name, entry in parts.items()])]
 
 
 def with_blocks(text: str, blocks: dict[str, list[str]]) -> str:
@@ -227,9 +236,8 @@ def files(record: Record, root: Path) -> dict[str, str]:
     blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
     blocks |= {"model": model, "runs": runs(record),
                "summary": [bullets(sentences(record)), table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})"]}
-    gains = scale_out(record) and f"In a [model]({PAGE}#capacity) with a core for each node, {scale_out(record)}."
     return {PAGE: with_blocks((root / PAGE).read_text(), blocks), CHART: chart(record),
-            README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record)), gains]})}
+            README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
 
 
 def write(record: Record, root: Path = Path(ROOT)) -> None:
