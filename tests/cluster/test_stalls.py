@@ -132,7 +132,8 @@ def a_timeout_frees_the_scan_thread():
             with node.connect(timeout_s=PATIENCE_S) as sql:
                 sql.run("CREATE TABLE IF NOT EXISTS t AS SELECT repeat('é', 100000) v; SET statement_timeout = 200")
                 before_ms = cpu_ms()
-                fails("57014", lambda: sql.query("SELECT count(*) FROM t WHERE btrim(v, repeat('ü', 9999) || 'é') = ''"))
+                text = "SELECT count(*) FROM t WHERE btrim(v, repeat('ü', 9999) || 'é') = ''"
+                fails("57014", lambda: sql.query(text))
                 sql.query("RESET statement_timeout")
                 equal("1", sql.query("SELECT count(*) FROM t WHERE v <> ''").value)
                 assert cpu_ms() - before_ms < 700 * SLOW

@@ -210,6 +210,8 @@ enum status sql_batch_check_width(const struct sql_batch *batch, const struct bu
                 bytes += column->texts[sql_column_at(column, row)].len;
         }
         if (bytes > budget->limit_bytes) TRY(sql_budget_check(budget, bytes, error));
+        /* The row may only be borrowed so far, and many sessions may be about to copy one. */
+        if (bytes > BUDGET_BLOCK_MAX_BYTES) TRY(sql_budget_check(budget->parent, bytes, error));
     }
     return STATUS_OK;
 }
