@@ -158,7 +158,8 @@ static struct system_lookup lookup_of(const struct sql_plan_scan *scan,
     for (size_t i = 0; i < span_count; i++) {
         if (spans[i].prefix_count == 0 || spans[i].prefix->is_null) return all;
         values[i] = spans[i].prefix[0];
-        if (scope == SYSTEM_BY_PARENT && values[i].integer == 0) return all; /* not a foreign key */
+        /* Any descriptor may have constraints without a table, a domain or a parent. */
+        if (strcmp(table->name, "pg_constraint") == 0 && values[i].integer == 0) return all;
     }
     return (struct system_lookup){scope, values, span_count, strcmp(table->name, "pg_type") == 0};
 }

@@ -22,6 +22,8 @@ COMMENT ON CONSTRAINT positive ON DOMAIN number IS 'above zero';
 \df f
 SELECT typname, typtype, typcategory, typlen, typnotnull, format_type(typbasetype, typtypmod), typinput, typoutput, typcollation, pg_get_expr(typdefaultbin, 0), obj_description(oid, 'pg_type') FROM pg_type WHERE typnamespace = 'lab'::regnamespace AND typbasetype <> 0 ORDER BY 1;
 SELECT conname, conrelid, conkey, pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint') FROM pg_constraint WHERE contypid IN ('label'::regtype, 'number'::regtype) ORDER BY 1;
+SELECT conname FROM pg_constraint WHERE conrelid = 0 AND conname = 'positive';
+SELECT conname FROM pg_constraint WHERE contypid = 0 AND conname = 't_k_check';
 SELECT domain_name, data_type, character_maximum_length, collation_name, numeric_precision, numeric_scale, datetime_precision, domain_default, udt_name FROM information_schema.domains WHERE domain_schema = 'lab' ORDER BY 1;
 SELECT column_name, is_nullable, data_type, character_maximum_length, numeric_scale, domain_schema, domain_name, udt_name FROM information_schema.columns WHERE table_name = 't' ORDER BY ordinal_position;
 SELECT check_clause FROM information_schema.check_constraints WHERE constraint_name = 'positive';
