@@ -121,6 +121,12 @@ static bool set_max_connections(struct cairnd_flags *flags, const char *value) {
     return count > SQL_CLIENTS_RESERVED;
 }
 
+static bool set_hang_timeout(struct cairnd_flags *flags, const char *value) {
+    flags->hang_timeout_ns = 0;
+    return strcmp(value, "0") == 0 || strcmp(value, "0s") == 0 ||
+           parse_duration(value, &flags->hang_timeout_ns);
+}
+
 static bool set_scan_threads(struct cairnd_flags *flags, const char *value) {
     uint64_t count;
     if (!parse_number(value, ENV_UV_SCAN_THREADS_MAX, &count)) return false;
@@ -293,9 +299,8 @@ const struct cairnd_flag cairnd_flag_table[] = {
      SWITCH(node.placed_by_hand)},
     {"min-election-timeout", "TIME", "overrides a lower election_timeout setting",
      .set = set_election_timeout, .fallback = ELECTION_TIMEOUT_MIN_MS * NS_PER_MS},
-    {"hang-timeout", "TIME",
-     "exit if the event loop hangs for so long, unless no other node exists",
-     DURATION(hang_timeout_ns), .preset = "60s"},
+    {"hang-timeout", "TIME", "exit if the event loop hangs for so long; 0: never",
+     .set = set_hang_timeout, .preset = "60s"},
     {"simulated-network", "FILE", "delay or cut connections to other nodes, for experiments",
      TEXT(simulated_network)},
     {"max-feature-level", "N", "act like a release that supports no higher feature level",
@@ -379,7 +384,7 @@ static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
         if (!apply_flag(flag, optarg, flags))
             refuse("\"%s\" is not a value for --%s", optarg, flag->name);
     }
-    if (optind < argc) refuse("what is \"%s\"?", argv[optind]);
+    if (optind < argc) refuse("unexpected argument \"%s\"", argv[optind]);
 }
 
 bool cairnd_listens_on_loopback(const struct cairnd_flags *flags) {
@@ -405,9 +410,10 @@ static void check_flags(const struct cairnd_flags *flags) {
     if (flags->node.data_dir == NULL) refuse("--data is missing");
     if (secure && flags->insecure) refuse("a node takes --certs or --insecure, not both");
     if (!secure && !flags->insecure && !cairnd_listens_on_loopback(flags))
-        refuse("whoever reaches --host=%s could read and write everything; if that is meant, "
-               "add --insecure; otherwise use --certs=DIR",
-               flags->node.host);
+        refuse(
+            "any client that reaches --host=%s could read and write everything; if that is meant, "
+            "add --insecure; otherwise use --certs=DIR",
+            flags->node.host);
 }
 
 void cairnd_flags_parse(int argc, char **argv, struct cairnd_flags *flags) {

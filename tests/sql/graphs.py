@@ -39,7 +39,7 @@ class Player:
                   if parts(objects, result_table(objects, name), "ckenu")]
         calls += [f"CALL {name}(NULL)" for name in named(objects, "o")]
         for name in named(objects, "tvm"):
-            columns = ", ".join(["0", *parts(objects, name, "cke")])
+            columns = ", ".join(["0", *parts(objects, name, "ckeu")])
             calls += [f"REFRESH MATERIALIZED VIEW {name}"] * (".m" in name)
             calls += [f"INSERT INTO {name} DEFAULT VALUES RETURNING {columns}"] * (".t" in name)
             calls += [f"SELECT {columns} FROM {name}"]

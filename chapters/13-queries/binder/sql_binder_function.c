@@ -78,6 +78,7 @@ static void add_columns(struct binder *binder, struct bound_relation *relation,
     if (function == NULL || function->columns == NULL) {
         add_column(binder, relation, columns, name, call->type);
         (*columns)[relation->column_count - 1].collation = sql_expr_collation(call);
+        (*columns)[relation->column_count - 1].domain = call->domain;
         return;
     }
     for (uint32_t i = 0; i < function->column_count; i++) {

@@ -18,7 +18,8 @@ struct bound_relation bound_table_relation(struct binder *binder, const struct s
                                            .type = table->columns[i].type,
                                            .table_id = table->id,
                                            .column_id = table->columns[i].id,
-                                           .collation = table->columns[i].collation};
+                                           .collation = table->columns[i].collation,
+                                           .domain = table->columns[i].domain};
     }
     return (struct bound_relation){.kind = BOUND_TABLE,
                                    .name = alias != NULL ? alias : table->name,
@@ -326,6 +327,7 @@ struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_col
     struct sql_expr *expr = sql_build_column(binder->build, column->relation, column->index,
                                              bound->type, bound->name, position);
     expr->collation = (uint16_t)bound->collation;
+    expr->domain = bound->domain;
     return expr;
 }
 
@@ -335,8 +337,12 @@ struct sql_expr *scope_named_expr(struct binder *binder, const struct scope_colu
     if (expansions != NULL && column->merged == NULL) {
         const struct bound_column *bound =
             &relation_at(binder, column->relation)->columns[column->index];
-        uint64_t what[] = {column->relation, bound->table_id, bound->column_id, bound->type.type,
-                           (uint64_t)bound->type.typmod};
+        uint64_t what[] = {column->relation,
+                           bound->table_id,
+                           bound->column_id,
+                           bound->type.type,
+                           (uint64_t)bound->type.typmod,
+                           bound->domain};
         expansions->meaning = checksum64(slice_of(what, sizeof(what)), expansions->meaning);
     }
     return scope_column_expr(binder, column, position);

@@ -164,6 +164,7 @@ static void add_column(struct binder *binder, struct stored_function *stored,
     routine_argument__init(packed);
     packed->type_oid = sql_type_oid(column.type.type);
     packed->typmod = column.type.typmod;
+    packed->domain_oid = column.domain;
     ARENA_GROW(binder->arena, stored->columns, stored->routine.n_columns);
     stored->columns[stored->routine.n_columns] = column;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): protobuf's lists hold pointers */
@@ -196,13 +197,15 @@ enum status bind_result_columns(struct binder *binder, struct stored_function *s
     for (size_t i = 0; i < routine->n_outputs; i++) {
         const RoutineArgument *output = routine->outputs[i];
         struct bound_column column = {output->name,
-                                      .type = SQL_TYPED(sql_routine_type(output->type_oid))};
+                                      .type = SQL_TYPED(sql_routine_type(output->type_oid)),
+                                      .domain = output->domain_oid};
         if (column.name[0] == '\0') column.name = arena_printf(binder->arena, "column%zu", i + 1);
         add_column(binder, stored, column);
     }
     if (!stored->columns)
         add_column(binder, stored,
-                   (struct bound_column){routine->name, .type = SQL_TYPED(function->result)});
+                   (struct bound_column){routine->name, .type = SQL_TYPED(function->result),
+                                         .domain = routine->result_domain_oid});
     function->scalar = NULL;
     function->rows = sql_routine_rows_interpreter;
     function->not_strict |= !routine->returns_set; /* for a NULL it returns a row of NULLs */

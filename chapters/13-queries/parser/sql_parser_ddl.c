@@ -99,6 +99,14 @@ static enum ast_on_commit on_commit(struct parser *parser) {
     return deletes ? AST_DELETE_ROWS : AST_PRESERVE_ROWS;
 }
 
+/* WITH (...), WITHOUT OIDS, or nothing. */
+static struct ast_table_options table_options(struct parser *parser) {
+    if (parser_accept(parser, KW_WITH)) return parser_table_options(parser, false);
+    if (parser_accept(parser, KW_WITHOUT) && !parser_accept_word(parser, "oids"))
+        parser_syntax_error(parser);
+    return (struct ast_table_options){0};
+}
+
 static void create_table(struct parser *parser, struct ast_statement *statement, bool temporary,
                          bool unlogged) {
     struct ast_create_table *create = ARENA_NEW(parser->arena, struct ast_create_table);
@@ -113,9 +121,9 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
                                .unlogged = unlogged,
                                .if_not_exists = create->if_not_exists};
     if (parser_names_without_types(parser, &as.columns) || parser_at(parser, KW_AS) ||
-        parser_at(parser, KW_WITH) || parser_at(parser, KW_ON) ||
+        parser_at(parser, KW_WITH) || parser_at(parser, KW_WITHOUT) || parser_at(parser, KW_ON) ||
         parser_at_word(parser, "tablespace")) {
-        if (parser_accept(parser, KW_WITH)) as.options = parser_table_options(parser, false);
+        as.options = table_options(parser);
         as.on_commit = on_commit(parser);
         parser_tablespace(parser);
         create_as(parser, statement, &as);
@@ -129,7 +137,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
         {KW_PARTITION, "PARTITION BY is"},
         {KW_USING, "USING (access method) is"},
     };
-    if (parser_accept(parser, KW_WITH)) create->options = parser_table_options(parser, false);
+    create->options = table_options(parser);
     parser_refuse_any(parser, suffixes, ARRAY_LEN(suffixes));
     create->on_commit = on_commit(parser);
     parser_tablespace(parser);
@@ -201,6 +209,8 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
         create_schema(parser, statement);
     } else if (!temporary && parser_accept(parser, KW_TYPE)) {
         parser_create_type(parser, statement);
+    } else if (!temporary && parser_accept_word(parser, "domain")) {
+        parser_create_domain(parser, statement);
     } else if (!temporary && parser_accept_word(parser, "extension")) {
         extension(parser, statement, "CREATE EXTENSION", KW_CREATE);
     } else if (parser_accept(parser, KW_SEQUENCE)) {
@@ -223,6 +233,8 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
         if (!sql_kind(*kind)->has_own_grammar && parser_accept_word(parser, sql_kind(*kind)->name))
             return true;
     }
+    *kind = AST_DOMAIN;
+    if (parser_accept_word(parser, "domain")) return true;
     *kind = AST_MATERIALIZED_VIEW;
     if (parser_accept(parser, KW_MATERIALIZED)) {
         parser_expect(parser, KW_VIEW);
@@ -266,7 +278,8 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
-    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
+    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options ||
+               (renames && kind != AST_DOMAIN)) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);
@@ -293,6 +306,8 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
     } else if (parser_accept(parser, KW_CONSTRAINT)) {
         on->constraint = parser_name(parser);
         parser_expect(parser, KW_ON);
+        if (parser_at_name_ahead(parser, 1) && parser_accept_word(parser, "domain"))
+            on->kind = AST_DOMAIN;
         on->relation = parser_relation(parser);
     } else if (parser_accept_word(parser, "extension")) {
         extension(parser, statement, "COMMENT", KW_COMMENT);

@@ -289,6 +289,22 @@ static void column_def(struct parser *parser, struct ast_create_table *table) {
     table->columns[table->column_count++] = *column;
 }
 
+/* A domain takes a column's clauses. The binder refuses those that need a table. */
+void parser_create_domain(struct parser *parser, struct ast_statement *statement) {
+    struct ast_create_table *create = ARENA_NEW(parser->arena, struct ast_create_table);
+    struct ast_column_def *value = ARENA_NEW(parser->arena, struct ast_column_def);
+    statement->kind = AST_CREATE_DOMAIN;
+    statement->create_table = create;
+    create->relation = parser_relation(parser);
+    create->columns = value;
+    create->column_count = 1;
+    (void)parser_accept(parser, KW_AS);
+    value->name = "value";
+    value->type = parser_type(parser);
+    while (!parser_at(parser, KW_GENERATED) && column_clause(parser, create, value)) {
+    }
+}
+
 /* ---- the list -------------------------------------------------------------------------------- */
 
 bool parser_at_table_constraint(struct parser *parser) {
@@ -304,7 +320,8 @@ bool parser_names_without_types(struct parser *parser, struct ast_names *out) {
     const struct sql_token *after = parser_peek(parser, 2);
     if (after->self != ',' && after->self != ')') return false;
     *out = parser_name_list(parser);
-    if (!parser_at(parser, KW_AS) && !parser_at(parser, KW_WITH) && !parser_at(parser, KW_ON) &&
+    if (!parser_at(parser, KW_AS) && !parser_at(parser, KW_WITH) &&
+        !parser_at(parser, KW_WITHOUT) && !parser_at(parser, KW_ON) &&
         !parser_at_word(parser, "tablespace"))
         parser_syntax_error(parser);
     return true;

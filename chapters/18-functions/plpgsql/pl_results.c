@@ -9,7 +9,9 @@ static const RoutineDescriptor *routine_of(const struct pl_frame *frame) {
     return frame->function->program.routine;
 }
 
-enum status pl_add_row(struct pl_frame *frame, const struct sql_datum *values) {
+/* `sources` describes the values; NULL: they are in the domains of the result already. */
+static enum status add_row(struct pl_frame *frame, const struct sql_result_column *sources,
+                           const struct sql_datum *values) {
     enum { STEPS_A_VALUE = 20 };
     const RoutineDescriptor *routine = routine_of(frame);
     struct pl_rows *rows = frame->rows;
@@ -20,12 +22,18 @@ enum status pl_add_row(struct pl_frame *frame, const struct sql_datum *values) {
         struct sql_typed type = {sql_routine_type(column->type_oid), column->typmod};
         struct sql_datum value = values ? values[c] : sql_datum_null(type.type);
         TRY(pl_convert(frame, type, &value));
+        if (values && sources && sources[c].domain != column->domain_oid)
+            TRY(pl_check_domain(frame, column->domain_oid, &value));
         row->values[c] = sql_datum_dup(rows->arena, &value);
     }
     *(rows->last ? &rows->last->next : &rows->first) = row;
     rows->last = row;
     (void)pace_step(arena_pace(rows->arena), routine->n_columns * STEPS_A_VALUE);
     return sql_arena_check(rows->arena, frame->error);
+}
+
+enum status pl_add_row(struct pl_frame *frame, const struct sql_datum *values) {
+    return add_row(frame, NULL, values);
 }
 
 /* ---- types ----------------------------------------------------------------------------------- */
@@ -105,14 +113,14 @@ enum status pl_return_next(struct pl_frame *frame, const struct pl_statement *st
                         statement->kind == PL_RETURN
                             ? "returned record type does not match expected record type"
                             : "wrong record type supplied in RETURN NEXT"));
-    if (record) return pl_add_row(frame, record->fields);
+    if (record) return add_row(frame, record->shape.fields, record->fields);
     struct sql_datum value;
     TRY(pl_evaluate(frame, statement->query, &value));
     if (is_row && !value.is_null)
         return sql_error_set(
             frame->error, SQLSTATE_DATATYPE_MISMATCH,
             "cannot return non-composite value from function returning composite type");
-    return pl_add_row(frame, is_row ? NULL : &value);
+    return add_row(frame, &(struct sql_result_column){0}, is_row ? NULL : &value);
 }
 
 /* Also the last statement of a body in SQL, of which only the first row counts without SETOF. */
@@ -124,7 +132,7 @@ enum status pl_return_query(struct pl_frame *frame, const struct pl_statement *s
     TRY(check_shape(frame, pl_shape_of(rows.columns, rows.column_count),
                     "structure of query does not match function result type"));
     for (uint64_t i = 0; i < rows.count && i < rows.keep; i++)
-        TRY(pl_add_row(frame, rows.values + i * rows.column_count));
+        TRY(add_row(frame, rows.columns, rows.values + i * rows.column_count));
     frame->row_count = rows.count;
     pl_set_found(frame, rows.count > 0);
     return rows.count == 0 && !is_set ? pl_add_row(frame, NULL) : STATUS_OK;

@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_acl.h"
+#include "sql_domain.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
 #include "trigger.h"
@@ -53,7 +54,7 @@ static const char *parameters_of(struct sql_system *system, const RoutineDescrip
             buf_printf(&out, "%s ", modes[arg->mode].name);
         if (arg->name[0] != '\0')
             buf_printf(&out, "%s ", sql_quote_name(&system->arena, arg->name));
-        buf_append_string(&out, type_name(system, arg->type_oid));
+        buf_append_string(&out, type_name(system, sql_argument_oid(arg)));
         if (list == WITH_DEFAULTS && arg->default_text[0] != '\0')
             buf_printf(&out, " DEFAULT %s", arg->default_text);
     }
@@ -69,7 +70,7 @@ static const struct system_relation *result_relation(const struct sql_system *sy
 
 static uint32_t result_oid(const struct sql_system *system, const RoutineDescriptor *routine) {
     const struct system_relation *relation = result_relation(system, routine);
-    return relation ? system_row_type(relation) : routine->result_oid;
+    return relation ? system_row_type(relation) : sql_result_oid(routine);
 }
 
 /* What follows RETURNS. NULL for a procedure. */
@@ -189,7 +190,7 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     struct buf all_types = BUF_INIT, codes = BUF_INIT;
     const RoutineArgument *arg;
     for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
-        put_element(&all_types, arena_printf(&system->arena, "%u", arg->type_oid));
+        put_element(&all_types, arena_printf(&system->arena, "%u", sql_argument_oid(arg)));
         put_element(&codes, modes[arg->mode].code);
         put_element(&names, arg->name);
         named |= arg->name[0] != '\0';
@@ -197,7 +198,7 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     const char *all_list = take_text(system, &all_types), *mode_list = take_text(system, &codes);
     if (routine->n_outputs == 0) all_list = mode_list = NULL;
     for (size_t i = 0; i < routine->n_args; i++) {
-        buf_printf(&types, "%s%u", i > 0 ? " " : "", routine->args[i]->type_oid);
+        buf_printf(&types, "%s%u", i > 0 ? " " : "", sql_argument_oid(routine->args[i]));
         if (routine->args[i]->default_text[0] != '\0')
             buf_printf(&values, "%s%s", defaults++ > 0 ? ", " : "", routine->args[i]->default_text);
     }
@@ -260,7 +261,7 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
-    struct standard_type type = standard_type_of(rows->system, routine->result_oid);
+    struct standard_type type = standard_type_of(rows->system, sql_result_oid(routine));
     const struct system_relation *row = result_relation(rows->system, routine);
     if (row) type = (struct standard_type){"USER-DEFINED", row->table->schema, row->name};
     if (routine->procedure) type = (struct standard_type){0};
@@ -283,7 +284,7 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
     if (!is_shown(rows, descriptor, &owned)) return;
     const RoutineArgument *arg;
     for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
-        struct standard_type type = standard_type_of(rows->system, arg->type_oid);
+        struct standard_type type = standard_type_of(rows->system, sql_argument_oid(arg));
         ROW(rows, text(database), text(routine->schema),
             text(specific_name(rows->system, descriptor)), number((int64_t)i + 1),
             text(modes[arg->mode].name), text(arg->name[0] != '\0' ? arg->name : NULL),

@@ -49,6 +49,15 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
     return STATUS_OK;
 }
 
+/* The caller checks the arguments, but the routine checks its results and assignments. */
+static bool looks_up_domain(const RoutineDescriptor *routine) {
+    const RoutineArgument *parameter;
+    for (size_t i = 0; (parameter = sql_routine_parameter(routine, i)); i++)
+        if (parameter->domain_oid && (routine->plpgsql || parameter->mode != SQL_MODE_IN))
+            return true;
+    return routine->result_domain_oid != 0;
+}
+
 /* A body in SQL has no variables that could take a procedure's outputs. `call` may be NULL. */
 static enum status check_call(struct ddl *ddl, const RoutineDescriptor *routine,
                               const struct ast_expr *call) {
@@ -88,8 +97,8 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
         TRY(check_call(ddl, routine, routine_call_of(program.queries[i]->statement)));
     if (!routine->plpgsql && program.result != PL_VOID && program.query_count == 0)
         return ROUTINE_INVALID(ddl, "return type mismatch in function: it has no statement");
-    routine->self_contained =
-        program.self_contained && routine->result_oid < SQL_USER_TYPES && routine->n_settings == 0;
+    routine->self_contained = program.self_contained && routine->result_oid < SQL_USER_TYPES &&
+                              routine->n_settings == 0 && !looks_up_domain(routine);
     return STATUS_OK;
 }
 

@@ -2,11 +2,12 @@
  * and finds a routine by its signature. */
 #include "routine_statements.h"
 #include "sql_datetime.h"
+#include "sql_domain.h"
 
 /* ---- types ----------------------------------------------------------------------------------- */
 
-static enum status column_type(struct ddl *ddl, const struct ast_type *type,
-                               struct sql_typed *out) {
+static enum status column_type(struct ddl *ddl, const struct ast_type *type, struct sql_typed *out,
+                               uint32_t *domain) {
     const struct sql_table *table;
     if (!type->schema)
         return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR,
@@ -15,6 +16,7 @@ static enum status column_type(struct ddl *ddl, const struct ast_type *type,
     const struct sql_table_column *column;
     TRY(ddl_find_column(ddl, table, type->name, &column));
     *out = column->type;
+    *domain = column->domain;
     return STATUS_OK;
 }
 
@@ -25,7 +27,7 @@ static bool is_named(const struct ast_argument *argument, const char *name) {
 
 /* A relation's row type is SQL_RECORD_OID and its ID. It is refused if `table_id` is NULL. */
 static enum status type_of(struct ddl *ddl, const struct ast_argument *argument, uint32_t *oid,
-                           uint64_t *table_id) {
+                           uint32_t *domain, uint64_t *table_id) {
     const struct ast_type *type = argument->type;
     const struct sql_table *table;
     struct sql_typed found = {0};
@@ -40,9 +42,9 @@ static enum status type_of(struct ddl *ddl, const struct ast_argument *argument,
                      "internal refcursor event_trigger trigger unknown "))
         return ROUTINE_REFUSE(ddl, "type %s is not supported in a function's signature",
                               type->name);
-    enum status status = argument->of_column
-                             ? column_type(ddl, type, &found)
-                             : sql_bind_type(ddl_build(ddl), type, &found, ddl->error);
+    enum status status = argument->of_column ? column_type(ddl, type, &found, domain)
+                                             : sql_bind_declared_type(ddl_build(ddl), type, &found,
+                                                                      domain, ddl->error);
     *oid = status == STATUS_OK ? sql_type_oid(found.type) : SQL_RECORD_OID;
     if (status != STATUS_INVALID ||
         !sql_is_among(slice_of_string(ddl->error->sqlstate), " 42704 3F000 "))
@@ -84,7 +86,7 @@ static enum status bind_parameters(struct ddl *ddl, const struct ast_signature *
     routine->outputs = ARENA_ARRAY(ddl->arena, RoutineArgument *, signature->arg_count + 1);
     for (uint32_t i = 0; i < signature->arg_count; i++) {
         RoutineArgument parameter = ROUTINE_ARGUMENT__INIT;
-        TRY(type_of(ddl, &signature->args[i], &parameter.type_oid, NULL));
+        TRY(type_of(ddl, &signature->args[i], &parameter.type_oid, &parameter.domain_oid, NULL));
         parameter.name = routine_text(ddl, signature->args[i].name);
         parameter.mode = signature->args[i].mode;
         parameter.position = i;
@@ -142,12 +144,16 @@ static enum status check_parameters(struct ddl *ddl, RoutineDescriptor *routine)
 static enum status bind_outputs(struct ddl *ddl, const struct ast_argument *result,
                                 RoutineDescriptor *routine) {
     bool is_record = routine->n_outputs > 1 || routine->procedure;
-    uint32_t written = SQL_RECORD_OID;
+    uint32_t written = SQL_RECORD_OID, domain = 0;
+    routine->result_domain_oid = is_record ? 0 : routine->outputs[0]->domain_oid;
     routine->result_oid = is_record ? SQL_RECORD_OID : routine->outputs[0]->type_oid;
     if (!result->type) return STATUS_OK;
-    if (!is_named(result, "record")) TRY(type_of(ddl, result, &written, &routine->result_table));
-    if (written == routine->result_oid && routine->result_table == 0) return STATUS_OK;
-    const char *name = sql_build_type_name(ddl_build(ddl), sql_routine_type(routine->result_oid));
+    if (!is_named(result, "record"))
+        TRY(type_of(ddl, result, &written, &domain, &routine->result_table));
+    if (sql_declared_oid(written, domain) == sql_result_oid(routine) && routine->result_table == 0)
+        return STATUS_OK;
+    const char *name =
+        sql_build_type_name(ddl_build(ddl), sql_routine_type(sql_result_oid(routine)));
     return ROUTINE_INVALID(ddl, "function result type must be %s because of OUT parameters",
                            is_record ? "record" : name);
 }
@@ -162,7 +168,8 @@ static enum status bind_result(struct ddl *ddl, const struct ast_argument *resul
         return ROUTINE_REFUSE(ddl,
                               "a result of type record without OUT parameters is not supported");
     if (!is_named(result, "void") && !is_named(result, "trigger"))
-        return type_of(ddl, result, &routine->result_oid, &routine->result_table);
+        return type_of(ddl, result, &routine->result_oid, &routine->result_domain_oid,
+                       &routine->result_table);
     if (routine->returns_set)
         return ROUTINE_REFUSE(ddl, "SETOF %s is not supported", result->type->name);
     if (is_named(result, "void")) return STATUS_OK;
@@ -197,18 +204,18 @@ enum status routine_bind_signature(struct ddl *ddl, const struct ast_function *t
 
 bool routine_same_inputs(const RoutineDescriptor *a, const RoutineDescriptor *b) {
     for (size_t i = 0; i < a->n_args && i < b->n_args; i++)
-        if (a->args[i]->type_oid != b->args[i]->type_oid) return false;
+        if (sql_argument_oid(a->args[i]) != sql_argument_oid(b->args[i])) return false;
     return a->n_args == b->n_args;
 }
 
 /* Views use the names of the outputs, also that of a single one. */
 static bool same_result(const RoutineDescriptor *a, const RoutineDescriptor *b) {
     for (size_t i = 0; i < a->n_outputs && i < b->n_outputs; i++) {
-        if (a->outputs[i]->type_oid != b->outputs[i]->type_oid ||
+        if (sql_argument_oid(a->outputs[i]) != sql_argument_oid(b->outputs[i]) ||
             strcmp(a->outputs[i]->name, b->outputs[i]->name) != 0)
             return false;
     }
-    return a->n_outputs == b->n_outputs && a->result_oid == b->result_oid &&
+    return a->n_outputs == b->n_outputs && sql_result_oid(a) == sql_result_oid(b) &&
            a->result_table == b->result_table && a->returns_set == b->returns_set;
 }
 
@@ -235,7 +242,7 @@ static bool matches(const struct ast_signature *signature, const RoutineDescript
     for (size_t i = 0; i < signature->arg_count; i++) {
         const RoutineArgument *parameter = sql_routine_parameter(routine, i);
         if (signature->args[i].has_mode || !parameter ||
-            parameter->type_oid != written->args[i]->type_oid)
+            sql_argument_oid(parameter) != sql_argument_oid(written->args[i]))
             return false;
     }
     return routine->procedure && !sql_routine_parameter(routine, signature->arg_count);
@@ -246,9 +253,10 @@ static const char *title_of(struct ddl *ddl, const struct ast_relation *name,
                             const RoutineDescriptor *routine) {
     const char *args = "";
     for (size_t i = 0; i < routine->n_args; i++)
-        args = arena_printf(
-            ddl->arena, "%s%s%s", args, i > 0 ? ", " : "",
-            sql_build_type_name(ddl_build(ddl), sql_routine_type(routine->args[i]->type_oid)));
+        args =
+            arena_printf(ddl->arena, "%s%s%s", args, i > 0 ? ", " : "",
+                         sql_build_type_name(ddl_build(ddl),
+                                             sql_routine_type(sql_argument_oid(routine->args[i]))));
     return arena_printf(ddl->arena, "%s%s%s(%s)", name->schema ? name->schema : "",
                         name->schema ? "." : "", name->name, args);
 }

@@ -13,6 +13,7 @@ CREATE FUNCTION locked_rows() RETURNS SETOF payroll LANGUAGE sql SECURITY DEFINE
 CREATE PROCEDURE locked_call(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'TABLE public.payroll';
 REVOKE EXECUTE ON ROUTINE locked_rows, locked_call FROM PUBLIC;
 CREATE PROCEDURE vault.tell(OUT n int) LANGUAGE sql SECURITY DEFINER AS 'TABLE public.payroll';
+CREATE DOMAIN vault.pay int DEFAULT vault.top(); CREATE DOMAIN pay int DEFAULT locked();
 CREATE TYPE size AS ENUM ('small', 'big');
 CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(1, 4);
 GRANT REFERENCES ON shelf TO guest;
@@ -66,6 +67,8 @@ HOOKS = [
     "ALTER TABLE {t} ADD c{n} int DEFAULT own.hook()",
     "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS (own.same(id)) STORED",
     "CREATE INDEX ON {t} (size, (x + 1))",
+    "CREATE DOMAIN own.d{n} int DEFAULT own.hook() CHECK (current_user = 'guest' OR "
+    "nextval('public.alarm'::text) < 0); ALTER TABLE {t} ALTER p TYPE own.d{n}, ADD c{n} own.d{n}",
 ]
 DEFINITIONS = [
     "ALTER TABLE {t} RENAME TO aside{n}; "
@@ -79,6 +82,9 @@ DEFINITIONS = [
     "ALTER TABLE {t} ADD c{n} int DEFAULT {private}",
     "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS ({private}) STORED",
     "ALTER TABLE {t} ALTER x SET DEFAULT {private}",
+    "CREATE DOMAIN own.d{n} int DEFAULT {private}; ALTER TABLE {t} ADD c{n} own.d{n}",
+    "ALTER TABLE {t} ADD c{n} {domain}",
+    "CREATE TABLE own.made{n} AS SELECT NULL::{domain}; INSERT INTO own.made{n} DEFAULT VALUES",
     "ALTER TABLE {t} ALTER x TYPE int USING {private}",
     "ALTER TABLE {t} ADD CHECK (own.note({private}) > 0) {valid}",
     "CREATE TABLE own.made{n} (x int DEFAULT {private}); INSERT INTO own.made{n} DEFAULT VALUES",
@@ -194,7 +200,7 @@ def steps_of(seed: int) -> list[tuple[str, int, str]]:
         return rng.choice(templates).format(
             t=f"own.{name}", u=f"own.{other}", name=name, n=rng.randrange(1000), k=rng.randint(1, 3),
             parent=rng.choice([f"own.{other}", "public.shelf"]),
-            private=rng.choice(["vault.top()", "public.locked()"]),
+            private=rng.choice(["vault.top()", "public.locked()"]), domain=rng.choice(["vault.pay", "public.pay"]),
             procedure=rng.choice(["vault.tell", "public.locked_call"]),
             action=rng.choice(["CASCADE", "SET NULL", "SET DEFAULT", "NO ACTION"]),
             when=rng.choice(["BEFORE", "AFTER"]),

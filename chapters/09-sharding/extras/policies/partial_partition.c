@@ -66,6 +66,19 @@ bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t
                              replica_set_link_is_cut(watch->ranges->options.replicas, node_id));
 }
 
+void partial_partition_add_links(const struct partial_partition *watch, struct arena *arena,
+                                 uint64_t **nodes, size_t *count) {
+    for (size_t i = 0; watch != NULL && i < watch->link_count; i++) {
+        uint64_t node_id = watch->links[i].node_id;
+        if (watch->links[i].checks < CHECKS_UNTIL_BROKEN ||
+            node_roster_is_gateway(watch->roster, node_id) ||
+            replica_set_link_is_cut(watch->ranges->options.replicas, node_id))
+            continue;
+        ARENA_GROW(arena, *nodes, *count);
+        (*nodes)[(*count)++] = node_id;
+    }
+}
+
 /* The first node with a broken link that is no gateway node; 0: there is none. */
 static uint64_t find_unreachable(const struct partial_partition *watch) {
     for (size_t i = 0; i < peers_count(watch->peers); i++) {
@@ -95,7 +108,7 @@ static void transfer_all(struct partial_partition *watch) {
         count += transfer_away(watch, ranges_at(watch->ranges, i)->replica);
     if (count == 0) return;
     log_warn(env_log(watch->env), "partition",
-             "cannot reach a node that others reach: asks others to lead peer=%" PRIu64
+             "cannot reach a node that others reach: transferring leaderships peer=%" PRIu64
              " groups=%zu",
              watch->node_id, count);
     watch->not_before_ns = env_deadline_ns(watch->env, watch->pause_ns);
