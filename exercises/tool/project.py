@@ -25,7 +25,7 @@ from project_options import (Options, build, number, run_command, select, select
                              step_of)
 from project_report import explain, print_failure
 from project_steps import SOURCES, Checkpoint, Step, describe_next, describe_repair, step_of_test, steps_of
-from project_trace import RUNAWAYS, last_line, read_trace
+from project_trace import RUNAWAYS, Kind, last_line, read_trace
 
 Outcomes = dict[Scenario, Optional[Failure]]
 LOG_LINES_SHOWN = 20
@@ -67,7 +67,7 @@ def run_tests(options: Options, program: Path, selected: list[Scenario], first_s
             continue
         print(f"{'FAIL' if failure else 'ok  '} {test.stage} {test.name:18} {test.requirement}", flush=True)
         if failure and len(selected) > 1:
-            print(f"       {textwrap.shorten(symptom_of(failure.message), 110)}", flush=True)
+            print(textwrap.indent(textwrap.fill(symptom_of(failure.message), 110, max_lines=2), " " * 7), flush=True)
         if failure and failure.kind in RUNAWAYS:
             break
     explained = None
@@ -103,7 +103,10 @@ def record_results(options: Options, known: list[Scenario], results: list[dict[s
     failed = next((result for result in results if result["explained"]), None)
     if failed and (advice := describe_repair(stage, failed["name"], failed["failure"]["step"], verdicts[stage])):
         return advice
-    return describe_next(stage, verdicts[stage], after=step.number - 1 if step else 0)
+    advice = describe_next(stage, verdicts[stage], after=step.number - 1 if step else 0)
+    if any(result["failure"]["kind"] in (Kind.CRASH, *RUNAWAYS) for result in results if result["failure"]):
+        advice += "\n      If you have written that already, the mistake may be in any step so far."
+    return advice
 
 
 def show_checkpoint(options: Options, step: Step, checkpoint: Checkpoint, seed: int) -> None:

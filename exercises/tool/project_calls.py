@@ -13,7 +13,7 @@ from project_labels import Sources
 from project_record import Blocks, Frame, Frames
 
 ROUTINE_SHARE = 0.95  # a line that runs for so many of all messages only dispatches them
-FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, CRASH_FRAMES, LINE_WIDTH = 24, 10, 3, 130
+FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, FOCUS_FRAMES, LINE_WIDTH = 24, 10, 3, 124
 
 
 @dataclass(eq=False)
@@ -39,6 +39,12 @@ class Call:
             for callee in self.callees:
                 if callee.site == line:
                     yield from callee.outline(depth + 1)
+
+
+def wrapped(text: str, prefix: str) -> list[str]:
+    width = max(LINE_WIDTH, len(prefix) + LINE_WIDTH // 2)
+    return textwrap.wrap(text, width, initial_indent=prefix, subsequent_indent=" " * len(prefix),
+                         break_long_words=False, break_on_hyphens=False)
 
 
 def count_blocks(events: Sequence[Event]) -> collections.Counter[Frame]:
@@ -99,9 +105,9 @@ class Calls:
         decides = any(self.sources.statement(line).startswith(("if", "for", "while")) for line in call.lines)
         return frequency + min(depth, 3) / 5 + (0 if decides else 0.7) + (2 if call.function in self.framing else 0)
 
-    def choose_unfolded(self, roots: list[Call], room: int, stopped_at: Frames) -> set[Call]:
-        """The handlers, and as many others as there is room for. The innermost functions of a crash come first."""
-        stack = [frame.function for frame in stopped_at[:CRASH_FRAMES]]
+    def choose_unfolded(self, roots: list[Call], room: int, focus: Frames) -> set[Call]:
+        """The handlers, and as many others as there is room for. The innermost functions of `focus` come first."""
+        stack = [frame.function for frame in focus[:FOCUS_FRAMES]]
         ranks: dict[Call, float] = {}
         for root in roots:
             for depth, call in root.walk():
@@ -124,8 +130,7 @@ class Calls:
         if not call.contains(unfolded):
             names = self.names_in(call)
             if names and (len(names) > 1 or call.site not in self.printed):
-                yield from textwrap.wrap(f"({', '.join(names)})", LINE_WIDTH - 6, initial_indent=indent,
-                                         subsequent_indent=f"{indent} ", break_long_words=False)
+                yield from wrapped(f"{', '.join(names)})", f"{indent}(")
             return
         chain = [call.function]  # folded functions that call only the next one
         while call not in unfolded:
@@ -140,16 +145,16 @@ class Calls:
         self.printed.update(shown)
         for line in sorted(call.lines):
             if line in shown:
-                yield f"{indent}{line.line:>4}  {self.sources.statement(line)}"
+                yield from wrapped(self.sources.statement(line), f"{indent}{line.line:>4}  ")
             for callee in call.callees:
                 if callee.site == line:
                     yield from self.describe_call(callee, unfolded, indent + ("      " if shown else "  "))
         if 0 < len(shown) < len(call.lines):
             yield f"{indent}      (the film has the {len(call.lines) - len(shown)} other lines that ran)"
 
-    def describe(self, paths: Sequence[Blocks], room: int, stopped_at: Frames = ()) -> list[str]:
-        """For the terminal: about `room` source lines. The other functions are only named."""
+    def describe(self, paths: Sequence[Blocks], room: int, stopped_at: Frames = (), focus: Frames = ()) -> list[str]:
+        """For the terminal: about `room` source lines. The other functions are only named. `focus` is the call stack
+        of the write, message or timer that the reader should look at."""
         roots = self.tree(paths, stopped_at)
-        unfolded = self.choose_unfolded(roots, room, stopped_at)
-        lines = [f"      {line}" for root in roots for line in self.describe_call(root, unfolded, "")]
-        return [line if len(line) <= LINE_WIDTH else line[:LINE_WIDTH - 3] + "..." for line in lines]
+        unfolded = self.choose_unfolded(roots, room, stopped_at or focus)
+        return [f"      {line}" for root in roots for line in self.describe_call(root, unfolded, "")]

@@ -1,12 +1,10 @@
 """The sections of a report that come from a replay. Each function also marks its events in the film."""
 from __future__ import annotations
 
-from pathlib import Path
-
 from project_events import Event
 from project_explain import verb_of
-from project_grade import own_frames
-from project_labels import is_visible, listing, numbered
+from project_labels import duration, is_visible, listing, numbered
+from project_moments import changes_of
 from project_record import Frames
 from project_replay import CHAIN_SHOWN, LOSSES_SHOWN, Investigation
 from project_stalls import describe_finding, find_causes
@@ -22,10 +20,11 @@ def subject_of(handler: Event) -> Event:
     return handler.causes[0] if handler.kind == "receipt" else handler
 
 
-def describe_handler(inquiry: Investigation, handler: Event, room: int, stopped_at: Frames = ()) -> list[str]:
+def describe_handler(inquiry: Investigation, handler: Event, room: int, stopped_at: Frames = (),
+                     focus: Frames = ()) -> list[str]:
     inquiry.selection.unfolded.add(subject_of(handler))
     inquiry.described.add(handler)
-    tree = inquiry.replay.calls.describe([*handler.ran, *handler.continued], room, stopped_at)
+    tree = inquiry.replay.calls.describe([*handler.ran, *handler.continued], room, stopped_at, focus)
     return [numbered(subject_of(handler)), *tree]
 
 
@@ -38,6 +37,29 @@ def handlers_at(inquiry: Investigation, node: int, us: int) -> list[Event]:
     return sorted(inputs[:1] + loads[:1], key=lambda each: each.order)
 
 
+def origin_of(inquiry: Investigation, event: Event) -> Sections:
+    """The turn in which a message was sent, or a timer set."""
+    turns = [each for each in event.ancestors(CHAIN_SHOWN)[:-1] if each.kind in HANDLERS and each.node == event.node]
+    if not turns or event.kind not in ("message", "timer"):
+        return {}
+    title = f"How node {event.node} came to {'send' if event.kind == 'message' else 'set'} #{event.number}"
+    return {title: describe_handler(inquiry, turns[-1], OTHER_LINES, focus=event.label)}
+
+
+def last_election(inquiry: Investigation) -> Sections:
+    """For a rule that no single node breaks, namely that a leader stays: what the last candidate had heard before."""
+    candidates = [line for line in changes_of(inquiry.case, "term") if line.fields["role"] == "candidate"]
+    if inquiry.culprit or not candidates:
+        return {}
+    node, us = candidates[-1].node, candidates[-1].number("us")
+    heard = [each for each in inquiry.replay.run.events
+             if each.kind == "receipt" and each.node == node and each.us < us and subject_of(each).is_within_group]
+    if not heard:
+        return {}
+    title = f"Node {node} starts the last election {duration(us - heard[-1].us)} after the last message that it got"
+    return {title: describe_handler(inquiry, heard[-1], OTHER_LINES), **origin_of(inquiry, subject_of(heard[-1]))}
+
+
 def last_turn(inquiry: Investigation) -> Sections:
     """For a broken rule or a crash: what that node was handling."""
     case, events, selection = inquiry.case, inquiry.replay.run.events, inquiry.selection
@@ -45,9 +67,7 @@ def last_turn(inquiry: Investigation) -> Sections:
     if not own or own[-1].us // 1000 < case.end.ms or case.end.kind == "failed" and not inquiry.culprit:
         return {}
     node, us = own[-1].node, own[-1].us
-    paths = {Path(path).resolve(): path for path in inquiry.replay.sources.lines}
-    stack = tuple(frame._replace(path=paths[full]) for frame in own_frames(case.program, case.trace)
-                  if (full := Path(frame.path).resolve()) in paths)
+    stack = inquiry.stack
     applied = [each for each in own if each.us == us and each.entry and each.entry == case.end.number("applied")]
     handlers = applied[-1:] or handlers_at(inquiry, node, us)
     if stack:
@@ -65,23 +85,28 @@ def last_turn(inquiry: Investigation) -> Sections:
     lines = [numbered(each) for each in messages[-CAUSES_SHOWN:]]
     for handler in handlers:
         lines += describe_handler(inquiry, handler, OTHER_LINES if applied else MAIN_LINES, stack)
-    sections = {f"What led to it, and what node {node} ran in its last turn": lines}
-    senders = [each for each in first.ancestors(CHAIN_SHOWN) if each.kind in HANDLERS and each.node == first.node]
-    if first.kind == "message" and senders:
-        sections[f"How node {first.node} came to send #{first.number}"] = describe_handler(inquiry, senders[-1], 1)
-    return sections
+    return {f"What led to it, and what node {node} ran in its last turn": lines, **origin_of(inquiry, first)}
 
 
 def earlier_turns(inquiry: Investigation) -> Sections:
+    """A failed recovery leads to the code that wrote the file. Another crash leads only to turns that ran code of the
+    source file in which it happened."""
     sections = {}
-    for moment in inquiry.moments:
+    is_recovery = "start" in inquiry.case.end.fields
+    for us, node in dict.fromkeys((moment.us, moment.node) for moment in inquiry.moments):
+        text = ", and ".join(dict.fromkeys(each.text for each in inquiry.moments if (each.us, each.node) == (us, node)))
+        writes = [each for each in inquiry.replay.run.events
+                  if is_recovery and (each.us, each.node, each.operation) == (us, node, "write")]
         lines = []
-        for handler in handlers_at(inquiry, moment.node, moment.us):
-            if handler not in inquiry.described:
-                if handler.kind != "boot":  # which has a band in the film
-                    inquiry.selection.marks.setdefault(subject_of(handler), moment.text[0].upper() + moment.text[1:])
-                lines += describe_handler(inquiry, handler, OTHER_LINES if handler.kind == "apply" else MAIN_LINES)
-        sections[f"At {moment.us // 1000 / 1000:.3f} s, {moment.text}"] = lines
+        for handler in handlers_at(inquiry, node, us):
+            paths = {start.path for start in handler.starts}
+            if handler in inquiry.described or inquiry.stack and not is_recovery and inquiry.stack[0].path not in paths:
+                continue
+            if handler.kind != "boot":  # which has a band in the film
+                inquiry.selection.marks.setdefault(subject_of(handler), text[0].upper() + text[1:])
+            room = OTHER_LINES if handler.kind == "apply" else MAIN_LINES
+            lines += describe_handler(inquiry, handler, room, focus=writes[-1].stack if writes else ())
+        sections[f"At {us // 1000 / 1000:.3f} s, {text}"] = lines
     return sections
 
 
@@ -94,6 +119,10 @@ def last_requests(inquiry: Investigation) -> Sections:
     if case.failure.transactions:
         needed = {each for request in followed for each in run.follow(request)[1]}
         applied = [each for each in applied if each in needed]
+    if not case.entries:  # no key is known, as in SQL. Entries that return more than one word are preferred.
+        for request in followed:
+            awaited = [each for each in run.follow(request)[1] if each.kind == "apply"]
+            applied += sorted(awaited, key=lambda each: (" " in each.result, each.order))
     entries = {verb_of(each.text): each for each in applied}
     handlers = sorted(entries.values(), key=lambda each: each.order)[-VERBS_SHOWN:]
     handlers += sorted(requests.values(), key=lambda each: each.order)[-2:]

@@ -68,6 +68,10 @@ def timed(line: Line, text: str) -> str:
     return f"{line.ms / 1000:8.3f} s  {text}"
 
 
+def command_in(applied: Line) -> str:
+    return re.sub(r"ONCE \S+ \d+ ", "", applied.fields["command"])
+
+
 def verb_of(command: str) -> str:
     return " ".join([word for word in re.findall(r"\b[A-Z]{2,}\b", command) if word != "ONCE"][:2])
 
@@ -123,14 +127,20 @@ class Case:
         entry without a key, such as a decision, is added if it has the first argument of one of those."""
         applied = [(at, line) for at, line in enumerate(self.trace) if line.kind == "applied"]
         if entry := self.end.number("entry"):
-            return [at for at, line in applied
-                    if abs(line.number("entry") - entry) <= 1 and group_of(line.node) == group_of(self.failure.node)]
+            own = {line.number("entry"): at for at, line in applied
+                   if group_of(line.node) == group_of(self.failure.node)}
+            if "other_node" in self.end.fields and entry in own:  # the replies differ, so the key's history matters
+                keys = set(KEY.findall(command_in(self.trace[own[entry]]))[:1])
+                related = [at for index, at in own.items()
+                           if index < entry and keys.intersection(KEY.findall(command_in(self.trace[at])))]
+                return [*related[1 - ENTRIES_PER_VERB:], own[entry]]
+            return [at for index, at in own.items() if abs(index - entry) <= 1]
         if self.failure.transactions and self.requests:
             applied = [(at, line) for at, line in applied if self.requests[0] < at < self.requests[-1]]
         latest: dict[str, dict[object, int]] = collections.defaultdict(dict)
         arguments: set[str] = set()
         for at, line in applied:
-            command = re.sub(r"ONCE \S+ \d+ ", "", line.fields["command"])
+            command = command_in(line)
             argument = re.findall(r"[A-Z] (\d+)", command)[:1]
             if self.names_key(command) or not KEY.search(command) and arguments.intersection(argument):
                 arguments.update(argument)
@@ -175,12 +185,13 @@ class Case:
                  for line in self.trace if line.kind == "log" and "author" not in line.fields]
         if len(self.groups) == 1:
             texts += [(new, text) for old, new in self.changes if (text := describe_change(old, new))]
+        positions = {id(line): at for at, line in enumerate(self.trace)}
         by_node = collections.defaultdict(list)
-        for line, text in sorted(texts, key=lambda pair: pair[0].ms):
+        for line, text in texts:
             if group_of(line.node) in self.groups and line.ms >= self.since_ms - RECENT_MS:
-                by_node[line.node].append((line.ms, timed(line, f"node {line.node}: {text}")))
-        shown = [pair for own in by_node.values() for pair in own[-LINES_PER_NODE:]]
-        return [text for _, text in sorted(shown, key=lambda pair: pair[0])[-NODE_LINES:]]
+                by_node[line.node].append((positions[id(line)], timed(line, f"node {line.node}: {text}")))
+        shown = [pair for own in by_node.values() for pair in sorted(own)[-LINES_PER_NODE:]]
+        return [text for _, text in sorted(shown)[-NODE_LINES:]]
 
     def state_lines(self) -> list[str]:
         lines = []

@@ -12,8 +12,8 @@ from typing import Iterator, NamedTuple
 
 import film
 from film_cluster import Replay, Selection, failure_rows, film_text
-from project_build import page_of, stages_before
-from project_record import Frame
+from project_build import folder_of, page_of, stages_before
+from project_record import Frame, source_finder
 from project_trace import FAULTS, Kind, Line, last_line, read_end, read_trace
 
 CPU_LIMIT_S = 20
@@ -21,7 +21,6 @@ OUTPUT_LIMIT_BLOCKS = 512 * 1024
 OUTPUT_BYTES_READ = 64_000  # from the end; an endless loop can fill the file
 KINDS_BY_STATUS = {-signal.SIGXCPU: Kind.CPU_LIMIT, -signal.SIGXFSZ: Kind.OUTPUT_LIMIT}
 REQUESTS_SHOWN, FAULTS_SHOWN, FRAMES_SHOWN = 8, 10, 6
-NOT_OWN_CODE = re.compile(r"lib/|chapters/|exercises/project/grader/|.*\?|.*/(sysdeps|nptl|stdlib|assert|csu)/")
 STAGE_WITHOUT_RESTARTS = 3
 TESTS_HELPED_BY_REPORTS = ("late-appends", "late-snapshots")
 TOPIC_ALWAYS_SHOWN, TOPIC_NONE = "*", "-"  # see grader.h
@@ -149,9 +148,9 @@ def own_frames(program: Path, events: list[Line]) -> list[Frame]:
     addresses = [hex(address) for offset in offsets if (address := int(origin, 16) + offset) > 0]
     output = subprocess.run(["addr2line", "-f", "-i", "-e", program, *addresses], capture_output=True, text=True,
                             stdin=subprocess.DEVNULL).stdout
-    frames = [Frame(function, os.path.relpath(path), int(line))
-              for function, path, line in re.findall(r"^(\w+)\n(.+):(\d+)", output, re.M)]
-    return [frame for frame in frames if not NOT_OWN_CODE.match(frame.path)]
+    find_source = source_finder(folder_of(program))
+    places = re.findall(r"^(\w+)\n(.+):(\d+)", output, re.M)
+    return [Frame(function, path, int(line)) for function, name, line in places if (path := find_source(name))]
 
 
 def describe_exit(status: int, output: Path, frames: list[Frame], subject: str = "The program") -> str:

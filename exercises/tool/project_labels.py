@@ -68,7 +68,8 @@ class Sources:
         text = ""
         for line in self.lines[frame.path][frame.line - 1:frame.line - 1 + STATEMENT_LINES_MAX]:
             text = f"{text} {line.strip()}".strip()
-            if text.count("(") <= text.count(")") and not text.endswith(("=", "&&", "||")):
+            code = re.sub(r"'[()]'", "", STRING_LITERAL.sub("", text))
+            if code.count("(") <= code.count(")") and not text.endswith(("=", "&&", "||")):
                 break
         return text
 

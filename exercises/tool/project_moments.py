@@ -44,7 +44,12 @@ def last_snapshot(case: Case, node: int, until_us: float = float("inf")) -> list
 def last_load(case: Case, node: int) -> list[Moment]:
     """Where the node's state machine last continued from a snapshot, and where that snapshot was taken."""
     loads = last_of(case.lines_of("skipped", node))
-    return last_snapshot(case, node, loads[0].us)[:1] + loads if loads else []
+    snapshots = last_snapshot(case, node, loads[0].us) if loads else []
+    if not snapshots:
+        return loads
+    # The grader notices a load only at the next entry, which may be many turns later.
+    starts = [line for line in case.lines_of("start", node) if line.number("us") <= loads[0].us]
+    return [snapshots[0], max(snapshots + last_of(starts, "node {node} restarts from that snapshot"))]
 
 
 def unreadable_write(case: Case) -> list[Moment]:

@@ -23,7 +23,7 @@ import re
 import shutil
 import subprocess
 from pathlib import Path
-from typing import NamedTuple, Sequence
+from typing import Callable, NamedTuple, Sequence
 
 from chapter import Trouble
 from project_build import compile_files, files_in, folder_of, link, remembered
@@ -110,6 +110,17 @@ def merge_windows(windows: Sequence[Window]) -> list[Window]:
     return [*merged[1 - WINDOWS_MAX:], last]
 
 
+def source_finder(folder: Path) -> Callable[[str], str]:
+    """Maps a path from addr2line to a file in `folder`, or to "". Only the ends are compared, because the tree may
+    have moved since it was compiled."""
+    own = {f"/{path}".replace("//", "/").rpartition("../")[2]: str(path) for path in files_in(folder, "*.[ch]")}
+
+    def find(name: str) -> str:
+        name = os.path.normpath(name)
+        return next((path for end, path in own.items() if name.endswith(end)), "")
+    return find
+
+
 def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[int, Frame]:
     """The addresses in the learner's files; none without addr2line."""
     frames: dict[int, Frame] = {}
@@ -119,13 +130,10 @@ def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[i
         offsets = sorted({each for offsets in lists.values() for each in offsets if 0 < origin + each < 1 << 32})
         lines = subprocess.run(["addr2line", "-f", "-e", replay], capture_output=True, text=True, errors="replace",
                                input="".join(f"{origin + each:x}\n" for each in offsets)).stdout.splitlines()
-        # By their ends, because a compiler's cache may have recorded another directory.
-        own = {f"/{path}".replace("//", "/").rpartition("../")[2]: str(path)
-               for path in files_in(folder, "*.[ch]")}
+        find_source = source_finder(folder)
         for offset, function, place in zip(offsets, lines[::2], lines[1::2]):
             if found := re.match(r"(.*):([1-9]\d*)", place):
-                name = os.path.normpath(found[1])
-                if path := next((own[end] for end in own if name.endswith(end)), ""):
+                if path := find_source(found[1]):
                     frames[offset] = Frame(function, path, int(found[2]))
     return frames
 

@@ -10,7 +10,8 @@ from film_cluster import Replay, Selection
 from film_panels import changes
 from project_events import Event, Run
 from project_explain import Case
-from project_grade import TOPIC_ALWAYS_SHOWN, Scenario, describe as describe_lines, format_rounds, select_history
+from project_grade import (TOPIC_ALWAYS_SHOWN, Scenario, describe as describe_lines, format_rounds, own_frames,
+                           select_history)
 from project_labels import Sources, describe, is_visible, label_events
 from project_moments import find_moments
 from project_record import FOREVER_US, Window, record
@@ -65,6 +66,7 @@ class Investigation:
         trace, failure = case.trace, case.failure
         self.is_stall = failure.kind == Kind.NO_PROGRESS or failure.kind in RUNAWAYS
         self.culprit = 0 if self.is_stall else failure.node
+        self.stack = tuple(own_frames(case.program, trace))  # of a crash
         self.moments = find_moments(case)
         self.described: set[Event] = set()  # those whose code the report has shown
         self.followed: list[Event] = []  # the requests whose way is shown

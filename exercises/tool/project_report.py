@@ -8,7 +8,7 @@ from typing import Callable, NamedTuple, Sequence
 
 from chapter import DEBUG_COMMAND, Trouble
 from project_build import folder_of, walkthrough_pages
-from project_causes import Sections, earlier_turns, last_requests, last_turn, lost_writes, stall
+from project_causes import Sections, earlier_turns, last_election, last_requests, last_turn, lost_writes, stall
 from project_explain import Case, shrink
 from project_grade import Failure, Scenario, format_rounds, save_film
 from project_mistakes import HUNT_MARK, mistakes_of, mistakes_page_of, symptom_of
@@ -45,7 +45,8 @@ MISTAKES = "Common mistakes that give this same reply (yours may be another)", m
 LAYOUTS = {
     Kind.WRONG_REPLY: Layout([ENTRIES, UNDONE, LOGGED, MISTAKES], [lost_writes, last_requests, earlier_turns]),
     Kind.BAD_HISTORY: Layout([TRANSACTIONS, ENTRIES, UNDONE, LOGGED], [lost_writes, last_requests, earlier_turns]),
-    Kind.BROKEN_RULE: Layout([ENTRIES, UNDONE, LOGGED, STATES], [lost_writes, last_turn, earlier_turns]),
+    Kind.BROKEN_RULE: Layout([ENTRIES, UNDONE, LOGGED, STATES],
+                             [lost_writes, last_turn, last_election, earlier_turns]),
     Kind.CRASH: Layout([UNDONE, LOGGED, STATES], [lost_writes, last_turn, earlier_turns]),
     Kind.NO_PROGRESS: Layout([LOGGED, STATES], [stall]),
     Kind.STORM: Layout([STATES], [stall]),

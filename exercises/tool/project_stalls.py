@@ -6,10 +6,11 @@ from typing import Hashable, Iterator, NamedTuple, Sequence
 
 from project_calls import Calls
 from project_events import Event, Run
+from project_explain import verb_of
 from project_labels import content_of, duration, is_visible, listing, name_of
 from project_trace import Line, group_of
 
-STORM_REPEATS_MIN, CYCLE_MAX = 50, 12
+STORM_REPEATS_MIN, CYCLE_MAX, COMMAND_REPEATS_MIN, COMMANDS_SHOWN = 50, 12, 10, 4
 STORY_EVENTS_MAX, STORY_LINES_MAX, TIMER_STORIES, ENDINGS, HANDLER_LINES = 400, 14, 2, 2, 10
 
 
@@ -48,10 +49,21 @@ def find_storm(events: list[Event]) -> Finding | None:
         return None
     cycle = same[len(same) // 2]
     is_constant = len({each[-1].data for each in same[len(same) // 2:]}) == 1
-    ignored = unanswered_in([sent for each in cycle if each.receipt for sent in each.receipt.effects])
-    return Finding(f"This exchange repeats {len(same)} times in {duration(same[-1][-1].us - same[0][0].us)}"
-                   f"{', with the same bytes' if is_constant else ''}. Each message causes the next", cycle, ignored,
-                   [each for each in cycle if each.kind == "message"][-ENDINGS:])
+    title = (f"This exchange repeats {len(same)} times in {duration(same[-1][-1].us - same[0][0].us)}"
+             f"{', with the same bytes' if is_constant else ''}. Each message causes the next")
+    effects = [effect for each in cycle if each.receipt for effect in each.receipt.effects]
+    return Finding(title, cycle, unanswered_in(effects), [each for each in cycle if each.kind == "message"][-ENDINGS:])
+
+
+def find_repeated_commands(events: list[Event]) -> Finding | None:
+    """A loop above replication: the same commands get the same results. One of each verb is shown."""
+    alike: dict[Hashable, list[Event]] = collections.defaultdict(list)
+    for event in (each for each in events if each.kind == "apply" and not each.is_echo):
+        alike[event.text, event.result].append(event)
+    by_verb = {verb_of(same[0].text): same[0] for same in sorted(alike.values(), key=len)
+               if len(same) >= COMMAND_REPEATS_MIN}
+    shown = sorted(list(by_verb.values())[-COMMANDS_SHOWN:], key=lambda each: each.order)
+    return Finding("These commands are applied again and again", shown, [], handled=shown) if shown else None
 
 
 def unanswered_in(story: list[Event]) -> list[Event]:
@@ -127,6 +139,9 @@ def find_causes(run: Run, attempts: list[Event], states: dict[int, Line], workin
     reports of the running nodes. The groups in `working` replicate as they should, so their timers are left out."""
     events = [each for each in run.events if each.us >= run.windows[-1][0]]
     storm = find_storm(events)
+    if storm and all(group_of(each.node) in working for each in storm.events):
+        if commands := find_repeated_commands(events):
+            return [commands]
     are_retries = storm and attempts and any(each.kind == "timer" for each in storm.events)
     if storm and not are_retries:
         return [storm]

@@ -112,11 +112,11 @@ static void *on_start(struct env *env, const void *options, struct error *error)
     watch_env(env);
     invariants_node_starts(config->id);
     enum status status = env_dir_create(env, config->dir, error);
+    recovery_bisect(++cluster.starts, env, config); /* its attempts must not meet the power cut */
     if (machine->power == POWER_CUT_PENDING)
         env_fault_arm(env, FAULT_CRASH, machine->cut_at);
     else
         machine->power = POWER_ON;
-    recovery_bisect(++cluster.starts, env, config);
     recorder_boot(config->id);
     cluster.starting_node = config->id;
     if (status == STATUS_OK) status = node_start(env, config, error);
@@ -139,7 +139,7 @@ static void on_exit_or_crash(void *arg) {
         grader_blame("node", "%u", node);
         if (cluster.starting_node) grader_blame("start", "%u", cluster.starts);
         grader_fail(
-            FAILURE_CRASH, "",
+            FAILURE_CRASH, cluster.size > 1 ? TOPIC_NONE : "",
             "Clients lost node %u, which stopped although its disk was working. Last logged: %s",
             node, cluster.last_error ? cluster.last_error : "no error");
     }

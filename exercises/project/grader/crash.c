@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unwind.h>
 
-#include "grader.h"
+#include "invariants.h"
 
 enum { FRAMES_MAX = 24 };
 
@@ -15,6 +15,8 @@ static _Unwind_Reason_Code trace_frame(struct _Unwind_Context *context, void *ar
     uintptr_t address = _Unwind_GetIPInfo(context, &is_exact);
     cluster_trace_active_node();
     trace_format("frame", 0, "%" PRIdPTR, (intptr_t)(address - !is_exact - (uintptr_t)node_start));
+    /* A replay is compared with this trace only up to the first frame. */
+    if (*count == 0) invariants_trace_states();
     fflush(NULL);
     return ++*count < FRAMES_MAX ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
