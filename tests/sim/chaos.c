@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "range_merge.h"
 #include "range_move.h"
+#include "small_thresholds.h"
 
 static struct prng *dice(struct chaos *chaos) { return sim_prng(chaos->cluster.sim); }
 
@@ -275,6 +276,8 @@ void chaos_prepare_with(struct chaos *chaos, struct sim_options options) {
         /* Few writes would reach a slow engine, and be refused, through a large buffer. */
         node_options->combined_writes = slow ? 1 + seed % 16 : 0;
     }
+    static struct thresholds thresholds;
+    if (getenv("CAIRN_SMALL_THRESHOLDS")) small_thresholds_pick(&thresholds, &chaos->cluster);
 }
 
 void chaos_prepare(struct chaos *chaos, uint64_t seed) {

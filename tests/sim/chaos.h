@@ -15,7 +15,8 @@ struct chaos {
     int crashes, cuts, jumps, transfers, moves, merges, lost_disks;
 };
 
-/* Machines and options that differ from seed to seed; sim_cluster_form comes next. */
+/* Machines and options that differ from seed to seed; sim_cluster_form comes next. With
+ * CAIRN_SMALL_THRESHOLDS=1 the seed also lowers limits (small_thresholds.h). */
 void chaos_prepare(struct chaos *chaos, uint64_t seed);
 /* The same for a seed and a log. */
 void chaos_prepare_with(struct chaos *chaos, struct sim_options options);

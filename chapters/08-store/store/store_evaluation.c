@@ -4,6 +4,7 @@
 
 #include "mem.h"
 #include "store_internal.h"
+#include "threshold.h"
 
 enum { MAX_REDATINGS = 4 }; /* a stream of writes must not keep a locking read out for good */
 
@@ -76,10 +77,12 @@ bool evaluation_request_lock(struct evaluation *evaluation, struct lock_request 
     assert(evaluation->command->kind == COMMAND_LOCK);
     /* Once one key is to be waited for, the following are taken after it, in their order: requests
      * that name their keys in one order then never wait for each other in a circle. */
-    if (operation->wanted == NULL &&
-        lock_table_request(store->locks, request, key, env_now_ns(store->env), NULL) !=
-            STATUS_WOULD_BLOCK)
-        return true;
+    if (operation->wanted == NULL) {
+        enum status status =
+            lock_table_request(store->locks, request, key, env_now_ns(store->env), NULL);
+        if (status == STATUS_BUSY) threshold_note(store->env, THRESHOLD_ROW_LOCKS);
+        if (status != STATUS_WOULD_BLOCK) return true;
+    }
     if (!waits) return false;
     struct wanted_lock *wanted = ARENA_NEW(evaluation->arena, struct wanted_lock);
     *wanted =
