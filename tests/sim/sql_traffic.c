@@ -24,6 +24,7 @@ static void count_outcome(struct sql_traffic *traffic, struct sim_client *client
         counts->unknown++;
     else
         counts->failed++;
+    memcpy(traffic->last_sqlstate, client->sqlstate, sizeof traffic->last_sqlstate);
     if (strncmp(client->sqlstate, "XX", 2) == 0)
         fail_msg("SQLSTATE %s: %s", client->sqlstate, traffic->options.statement);
     if (strcmp(client->sqlstate, "53200") == 0) traffic->out_of_memory++;

@@ -19,6 +19,7 @@ struct sql_traffic {
     struct arrivals arrivals;
     struct sql_traffic_options options;
     uint64_t out_of_memory; /* failures with 53200 */
+    char last_sqlstate[6];  /* of the last failure; empty if it had no answer */
     struct pooled_client {
         struct sim_client client;
         bool busy;

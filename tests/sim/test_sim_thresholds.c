@@ -42,7 +42,9 @@ static const struct {
     [ORDER] = {3,
                {.statement = "INSERT INTO orders SELECT %d FROM generate_series(1, 5)",
                 .keys = ROWS - 1}},
-    [PURGE] = {1, {.statement = "BEGIN; DELETE FROM orders; COMMIT"}},
+    /* At SERIALIZABLE, each new order would fail its COMMIT unless it is large enough to escalate. */
+    [PURGE] = {1,
+               {.statement = "BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM orders; COMMIT"}},
     [AUDIT] = {3,
                {.statement = "SELECT count(*), sum(amount), max(sweeps) - min(sweeps) FROM stock",
                 .rows = "30|0|0\n"}},
@@ -131,18 +133,20 @@ static void inject_faults(struct world *world) {
         traffic_watcher_reconnect(&world->etcd->watchers[i]);
 }
 
-static void expect_success(struct arrivals *arrivals, const char *what) {
+static bool succeeds_within_a_minute(struct arrivals *arrivals) {
     for (int i = 0; i < 600; i++)
-        if (arrivals_measure(arrivals, NS_PER_S / 10).succeeded > 0) return;
-    fail_msg("no success for a minute after the last fault: %s", what);
+        if (arrivals_measure(arrivals, NS_PER_S / 10).succeeded > 0) return true;
+    return false;
 }
 
 /* Each job must get through beside all the others. */
 static void expect_recovery(struct world *world) {
     arrivals_set_rate(&world->sql[STALLED_READ]->arrivals, 0);
     for (enum job job = 0; job < STALLED_READ; job++)
-        expect_success(&world->sql[job]->arrivals, jobs[job].options.statement);
-    expect_success(&world->etcd->arrivals, "a put");
+        if (!succeeds_within_a_minute(&world->sql[job]->arrivals))
+            fail_msg("no success after the last fault (SQLSTATE %s): %s",
+                     world->sql[job]->last_sqlstate, jobs[job].options.statement);
+    assert_true(succeeds_within_a_minute(&world->etcd->arrivals));
     for (enum job job = 0; job < JOB_COUNT; job++)
         arrivals_set_rate(&world->sql[job]->arrivals, 0);
 }
