@@ -277,6 +277,11 @@ TEST("1", 0, watchers_that_read_get_large_puts_beside_those_that_do_not) {
     for_each_seed(SEEDS, watch_large_puts);
 }
 
+TEST("1", 0, a_reader_is_not_disconnected_for_the_buffers_that_stalled_watchers_fill) {
+    TEST_LIMIT(600000);
+    watch_large_puts(5);
+}
+
 /* ---- a broken link -------------------------------------------------------------------------- */
 
 static bool is_leader(const struct replica *replica) {

@@ -6,6 +6,9 @@
 
 /* About 200 small calls. A client that has sent more goes to the back of the run queue. */
 enum { READ_SLICE_BYTES = 16 * 1024 };
+/* A client is stalled if so much waits for it, and it has read nothing for so long. */
+enum { STALLED_MIN_BYTES = 16 * 1024 };
+#define STALLED_AFTER_NS NS_PER_S
 
 static struct grpc_connection *connection_at(struct place *place) {
     return CONTAINER_OF(place, struct grpc_connection, place);
@@ -20,23 +23,39 @@ static void connection_fail(struct grpc_connection *connection) {
     grpc_connection_wake(connection);
 }
 
+static bool is_stalled(const struct grpc_connection *connection, uint64_t now_ns) {
+    return !connection->failed && connection->unsent_bytes >= STALLED_MIN_BYTES &&
+           now_ns - connection->progress_ns >= STALLED_AFTER_NS;
+}
+
+/* Size alone would not do: when many stalled clients have filled the buffers, each of them holds
+ * less than the next large response to a client that reads. */
+static struct grpc_connection *choose_victim(struct grpc_connection *grown) {
+    uint64_t now_ns = env_now_ns(grown->server->options.env);
+    struct grpc_connection *largest = grown;
+    for (struct place *place = grown->server->connections.oldest; place != NULL;
+         place = place->newer) {
+        struct grpc_connection *connection = connection_at(place);
+        if (is_stalled(connection, now_ns)) return connection;
+        if (connection->buffered_bytes > largest->buffered_bytes) largest = connection;
+    }
+    return largest;
+}
+
 void grpc_connection_account(struct grpc_connection *connection, size_t old_bytes,
                              size_t new_bytes) {
     struct grpc_server *server = connection->server;
     if (connection->failed) return;
     connection->buffered_bytes += new_bytes - old_bytes;
     server->buffered_bytes += new_bytes - old_bytes;
-    if (server->buffered_bytes <= server->options.max_buffered_bytes) return;
-
-    threshold_note(server->options.env, THRESHOLD_GRPC_BUFFERED_BYTES);
-    struct grpc_connection *largest = connection;
-    for (struct place *place = server->connections.oldest; place != NULL; place = place->newer)
-        if (connection_at(place)->buffered_bytes > largest->buffered_bytes)
-            largest = connection_at(place);
-    log_warn(env_log(server->options.env), "grpc",
-             "buffer limit exceeded: closed peer=%s bytes=%zu", stream_peer(largest->socket),
-             largest->buffered_bytes);
-    connection_fail(largest);
+    while (server->buffered_bytes > server->options.max_buffered_bytes) {
+        struct grpc_connection *victim = choose_victim(connection);
+        threshold_note(server->options.env, THRESHOLD_GRPC_BUFFERED_BYTES);
+        log_warn(env_log(server->options.env), "grpc",
+                 "buffer limit exceeded: closed peer=%s bytes=%zu", stream_peer(victim->socket),
+                 victim->buffered_bytes);
+        connection_fail(victim);
+    }
 }
 
 static void connection_free(struct grpc_connection *connection) {

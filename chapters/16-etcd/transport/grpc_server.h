@@ -7,8 +7,8 @@
  *  1. A call that exceeds a limit or its deadline fails alone; its connection stays usable.
  *  2. While a client does not read a call's responses, the call is not writable, receives no
  *     requests and grants no flow-control credit. Other calls proceed.
- *  3. When all calls together buffer more than max_buffered_bytes, the connection that buffers the
- *     most is closed.
+ *  3. When all calls together buffer more than max_buffered_bytes, a connection whose client has
+ *     stopped reading is closed, or else the one that buffers the most.
  *  4. A connection that is silent for one keep-alive period gets a PING, and is closed if it stays
  *     silent for another. */
 #ifndef CAIRN_GRPC_SERVER_H

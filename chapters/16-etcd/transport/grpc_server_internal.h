@@ -32,7 +32,9 @@ struct grpc_connection {
     struct env_timer keep_alive;
     unsigned silent_periods;
     size_t buffered_bytes;
-    bool failed; /* the task will close it */
+    size_t unsent_bytes;  /* the responses among them */
+    uint64_t progress_ns; /* when some were last sent, or began to wait */
+    bool failed;          /* the task will close it */
 };
 
 /* grpc_server.c */

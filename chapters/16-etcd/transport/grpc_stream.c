@@ -27,7 +27,7 @@ struct grpc_stream {
     int32_t id;
     enum call_state state;
     struct env_timer deadline;
-    size_t accounted_bytes;
+    size_t accounted_bytes, accounted_unsent_bytes;
     struct {
         struct buf headers; /* name, NUL, value, NUL, ... */
         struct byte_queue data;
@@ -56,7 +56,17 @@ static void make_ready(struct grpc_stream *stream) {
     grpc_connection_wake(stream->connection);
 }
 
+static void account_unsent(struct grpc_stream *stream, size_t bytes) {
+    struct grpc_connection *connection = stream->connection;
+    if (bytes == stream->accounted_unsent_bytes) return;
+    if (connection->unsent_bytes == 0 || bytes < stream->accounted_unsent_bytes)
+        connection->progress_ns = env_now_ns(connection->server->options.env);
+    connection->unsent_bytes += bytes - stream->accounted_unsent_bytes;
+    stream->accounted_unsent_bytes = bytes;
+}
+
 static void account(struct grpc_stream *stream) {
+    account_unsent(stream, byte_queue_peek(&stream->response.data).len);
     size_t bytes = sizeof(*stream) + stream->request.headers.len + stream->request.data.buf.len +
                    stream->response.data.buf.len;
     grpc_connection_account(stream->connection, stream->accounted_bytes, bytes);
@@ -357,6 +367,7 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
 
 static void free_stream(struct grpc_stream *stream) {
     if (is_active(stream)) grpc_call_cancel(&stream->call);
+    account_unsent(stream, 0);
     grpc_connection_account(stream->connection, stream->accounted_bytes, 0);
     env_timer_stop(&stream->deadline);
     place_leave(&stream->place);

@@ -12,6 +12,7 @@
 #include "places.h"
 
 enum { SERVICES_MAX = 2, METHOD_MAX = 7 };
+#define STALLED_AFTER_NS NS_PER_S
 
 enum phase {
     PHASE_IDLE,     /* between requests */
@@ -39,7 +40,8 @@ struct connection {
     struct pool *pool;
     struct place place;
     enum phase phase;
-    bool is_paused; /* see defer_close */
+    bool is_paused;       /* see defer_close */
+    uint64_t writable_ns; /* when a part of a streaming response last found room */
     struct env_timer timeout;
     struct http_exchange exchange;
 };
@@ -104,6 +106,9 @@ void http_respond(struct http_exchange *exchange, unsigned status, const char *h
 /* HTTP/1.0 has no chunks: its response ends with the connection. */
 void http_respond_part(struct http_exchange *exchange, const char *headers, struct slice part) {
     bool chunked = !exchange->request.is_http_1_0;
+    if (stream_writable(exchange->socket))
+        CONTAINER_OF(exchange, struct connection, exchange)->writable_ns =
+            env_now_ns(exchange->env);
     if (!exchange->is_streaming)
         write_head(exchange, 200, headers, chunked ? "Transfer-Encoding: chunked\r\n" : "");
     exchange->is_streaming = true;
@@ -184,22 +189,29 @@ static size_t buffered_bytes(const struct connection *connection) {
     return stream_pending(connection->exchange.socket) + connection->exchange.held_bytes;
 }
 
+static bool is_stalled(const struct connection *connection) {
+    const struct http_exchange *exchange = &connection->exchange;
+    return exchange->is_streaming && !stream_writable(exchange->socket) &&
+           env_now_ns(exchange->env) - connection->writable_ns >= STALLED_AFTER_NS;
+}
+
 static void check_buffers(void *arg) {
     struct pool *pool = arg;
     struct place *lists[] = {pool->evictable.oldest, pool->long_requests.oldest};
-    struct connection *largest = NULL;
+    struct connection *largest = NULL, *stalled = NULL;
     size_t total_bytes = 0;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         for (struct place *place = lists[i]; place != NULL; place = place->newer) {
             struct connection *connection = connection_at(place);
             if (largest == NULL || buffered_bytes(connection) > buffered_bytes(largest))
                 largest = connection;
+            if (stalled == NULL && is_stalled(connection)) stalled = connection;
             total_bytes += buffered_bytes(connection);
         }
     }
     if (largest == NULL || total_bytes <= pool->service.max_buffered_bytes) return;
     env_post(largest->server->env, &pool->check_buffers);
-    stream_abort(release(largest));
+    stream_abort(release(stalled != NULL ? stalled : largest));
 }
 
 /* ---- requests ------------------------------------------------------------------------------- */

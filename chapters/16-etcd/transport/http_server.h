@@ -11,8 +11,8 @@
  *     has long requests.
  *  3. At a service's connection limit, the connection that has been inactive longest is closed.
  *     A long request is never closed for this; if there are no others, the new one gets status 503.
- *  4. When a service's unread responses exceed max_buffered_bytes, the connection with the most is
- *     closed.
+ *  4. When a service's unread responses exceed max_buffered_bytes, a streaming response whose
+ *     client has stopped reading loses its connection, or else the connection with the most.
  *
  * Loop only. */
 #ifndef CAIRN_HTTP_SERVER_H

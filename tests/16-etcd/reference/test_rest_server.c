@@ -153,6 +153,17 @@ TEST("1", 4, slow_readers_get_whole_responses_up_to_the_buffer_limit) {
     tear_down();
 }
 
+TEST("1", 4, a_stalled_stream_is_closed_before_a_client_that_reads_a_larger_response) {
+    set_up((struct rest_options){.max_buffered_bytes = VALUE_BYTES + BLOB_BYTES});
+    struct client stalled = {.stalled = true}, reader = {0};
+    ask(&stalled, SNAPSHOT);
+    assert_int_equal(0, world.cancelled);
+    ask(&reader, GET_VALUE);
+    assert_true(reader.received_bytes > VALUE_BYTES);
+    assert_int_equal(1, world.cancelled);
+    tear_down();
+}
+
 TEST("1", 1, the_next_request_waits_until_a_large_response_has_been_converted) {
     set_up((struct rest_options){0});
     struct client client = {0};
