@@ -191,7 +191,7 @@ static size_t buffered_bytes(const struct connection *connection) {
 
 static bool is_stalled(const struct connection *connection) {
     const struct http_exchange *exchange = &connection->exchange;
-    return exchange->is_streaming && !stream_writable(exchange->socket) &&
+    return exchange->is_streaming && stream_pending(exchange->socket) >= STREAM_LOW_WATERMARK &&
            env_now_ns(exchange->env) - connection->writable_ns >= STALLED_AFTER_NS;
 }
 
