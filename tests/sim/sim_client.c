@@ -197,7 +197,7 @@ static void connect_to(struct sim_client *client, uint64_t node, uint64_t timeou
     client->node = node;
     client->stream = env_dial(sim_env(sim, client->cluster->client_machine), sim_address(sim, node),
                               SIM_CLUSTER_PORT, timeout_ns, &handler, client);
-    pg_send_startup(&startup, "sim", "sim", NULL);
+    pg_send_startup(&startup, client->role ? client->role : "sim", "sim", NULL);
     stream_write(client->stream, buf_slice(&startup));
     buf_deinit(&startup);
 }

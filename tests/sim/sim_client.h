@@ -46,6 +46,7 @@ struct sim_client {
     int descriptions;         /* RowDescription messages of this answer */
     struct buf rows;          /* values joined by '|', rows ended by '\n'; NULL is "~" */
     struct buf notifications; /* the payloads so far, each ended by '\n' */
+    const char *role;         /* to log in as; NULL: a superuser */
 };
 
 void sim_client_init(struct sim_client *client, struct sim_cluster *cluster);

@@ -80,6 +80,7 @@ static void start_statement(void *arg, uint64_t machine) {
     }
     int key = (int)prng_between(sim_prng(traffic->arrivals.cluster->sim), 1, traffic->options.keys);
     char *sql = mem_printf(traffic->options.statement, key, key);
+    pooled->client.role = traffic->options.role;
     sim_client_start(&pooled->client, machine, sql, traffic->options.timeout_ns);
     mem_free(sql);
     pooled->busy = true;

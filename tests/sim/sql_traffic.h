@@ -10,6 +10,7 @@ enum { SQL_TRAFFIC_CONNECTIONS = 400 }; /* a request that finds them all busy fa
 struct sql_traffic_options {
     const char *statement; /* a format; up to two %d get the same random number from 1 to `keys` */
     uint64_t keys;
+    const char *role;    /* NULL: a superuser */
     const char *rows;    /* that every success must return; NULL: any */
     uint64_t timeout_ns; /* after which the client disconnects; 0: five seconds */
     bool stops_reading;  /* after it has sent the statement */

@@ -20,11 +20,24 @@ enum { SMALL_SQL_MEMORY_BYTES = 4 * 1024 * 1024 };
     "CREATE TABLE stock (id int PRIMARY KEY, amount int, sweeps int);"                             \
     "CREATE INDEX ON stock (amount);"                                                              \
     "CREATE TABLE orders (item int REFERENCES stock);"                                             \
+    "CREATE TABLE notes AS SELECT generate_series(1, 20) AS n;"                                    \
+    "CREATE ROLE app LOGIN; GRANT ALL ON stock, orders, notes TO app;"                             \
     "INSERT INTO stock SELECT generate_series(0, 29), 0, 0"
 #define SWEEP_SQL "UPDATE stock SET sweeps = sweeps + 1"
 #define WIDE_SQL "SELECT repeat('x', 200000) FROM generate_series(1, 10)"
 
-enum job { SWEEP, SWEEP_IN_BLOCK, TRANSFER, ORDER, PURGE, AUDIT, STALLED_READ, JOB_COUNT };
+enum job {
+    SWEEP,
+    SWEEP_IN_BLOCK,
+    TRANSFER,
+    ORDER,
+    PURGE,
+    AUDIT,
+    NOTE,
+    SLOW_EDIT,
+    STALLED_READ,
+    JOB_COUNT
+};
 
 static const struct {
     uint64_t per_s;
@@ -48,6 +61,12 @@ static const struct {
     [AUDIT] = {3,
                {.statement = "SELECT count(*), sum(amount), max(sweeps) - min(sweeps) FROM stock",
                 .rows = "30|0|0\n"}},
+    [NOTE] = {6, {.statement = "INSERT INTO notes VALUES (0)"}},
+    /* A new note conflicts with every attempt, so it finishes only by lock escalation. */
+    [SLOW_EDIT] =
+        {1,
+         {.statement =
+              "UPDATE notes SET n = n + 1 WHERE n > 0 AND (SELECT pg_sleep(0.2)::text = '')"}},
     [STALLED_READ] = {2,
                       {.statement = WIDE_SQL, .stops_reading = true, .timeout_ns = 3 * NS_PER_S}},
 };
@@ -85,11 +104,18 @@ static void start_cluster(struct world *world, uint64_t seed) {
     }
 }
 
+static bool is_enabled(enum job job) {
+    if (job != NOTE && job != SLOW_EDIT) return true;
+    return thresholds.values[THRESHOLD_ESCALATION_FEW_ROWS] != 0 &&
+           thresholds.values[THRESHOLD_ESCALATION_MANY_ROWS] != 0;
+}
+
 /* The stalled readers and the watchers begin on one node, so that they exhaust its budgets. */
 static void start_traffic(struct world *world) {
     for (enum job job = 0; job < JOB_COUNT; job++) {
         world->sql[job] = sql_traffic_new(&world->chaos.cluster, jobs[job].options);
-        arrivals_set_rate(&world->sql[job]->arrivals, jobs[job].per_s);
+        world->sql[job]->options.role = "app"; /* superusers have a reserve of memory */
+        if (is_enabled(job)) arrivals_set_rate(&world->sql[job]->arrivals, jobs[job].per_s);
     }
     world->sql[STALLED_READ]->arrivals.gateway = 1;
     world->etcd = etcd_traffic_new(&world->chaos.cluster);
@@ -143,7 +169,7 @@ static bool succeeds_within_a_minute(struct arrivals *arrivals) {
 static void expect_recovery(struct world *world) {
     arrivals_set_rate(&world->sql[STALLED_READ]->arrivals, 0);
     for (enum job job = 0; job < STALLED_READ; job++)
-        if (!succeeds_within_a_minute(&world->sql[job]->arrivals))
+        if (is_enabled(job) && !succeeds_within_a_minute(&world->sql[job]->arrivals))
             fail_msg("no success after the last fault (SQLSTATE %s): %s",
                      world->sql[job]->last_sqlstate, jobs[job].options.statement);
     assert_true(succeeds_within_a_minute(&world->etcd->arrivals));
