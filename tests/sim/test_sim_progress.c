@@ -370,8 +370,8 @@ static size_t count_versions(int generation) {
     return count;
 }
 
-/* Each generation rewrites some rows, and takes a hold that lasts for two generations. So the oldest
- * hold moves, but always trails by more than the retention, as with two backups that alternate. */
+/* Each generation rewrites some rows, and takes a hold that lasts for two generations. So the
+ * oldest hold moves, but always trails by more than the retention, as with alternating backups. */
 static void trail_with_holds(uint64_t seed) {
     enum { ROWS = 40, REWRITTEN_ROWS = 10, GENERATIONS = 5, RETENTION_S = 3 };
     prepare_cluster(seed);

@@ -55,7 +55,7 @@ static const struct {
     [ORDER] = {3,
                {.statement = "INSERT INTO orders SELECT %d FROM generate_series(1, 5)",
                 .keys = ROWS - 1}},
-    /* At SERIALIZABLE, each new order would fail its COMMIT unless it is large enough to escalate. */
+    /* At SERIALIZABLE, each new order would fail its COMMIT unless it has escalated. */
     [PURGE] = {1,
                {.statement = "BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM orders; COMMIT"}},
     [AUDIT] = {3,
