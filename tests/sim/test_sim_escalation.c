@@ -44,10 +44,11 @@ static void start_blocked(struct world *world, enum session session, const char 
     }
 }
 
-static struct world *world_new(void) {
+static struct world *world_with_lock_limit(uint64_t row_locks) {
     struct world *world = MEM_NEW(struct world);
     world->thresholds.values[THRESHOLD_ESCALATION_FEW_ROWS] = 10;
     world->thresholds.values[THRESHOLD_ESCALATION_MANY_ROWS] = 50;
+    world->thresholds.values[THRESHOLD_ROW_LOCKS] = row_locks;
     sim_cluster_prepare(&world->cluster, &(struct sim_options){.seed = 1}, NODES);
     for (int node = 1; node <= NODES; node++)
         world->cluster.options[node].thresholds = &world->thresholds;
@@ -62,6 +63,8 @@ static struct world *world_new(void) {
         "CREATE SEQUENCE s");
     return world;
 }
+
+static struct world *world_new(void) { return world_with_lock_limit(0); }
 
 static void world_free(struct world *world) {
     assert_true(world->thresholds.reached[THRESHOLD_ESCALATION_MANY_ROWS] > 0);
@@ -142,6 +145,33 @@ TEST("1", 0, an_open_writer_of_another_row_causes_no_repetition) {
         expect_rows(world, "SELECT currval('s')", "101\n");
         world_free(world);
     }
+}
+
+TEST("1", 0, an_earlier_writer_may_finish_before_the_row_locks_run_out) {
+    static const char *const begins[] = {"BEGIN", "BEGIN ISOLATION LEVEL REPEATABLE READ"};
+    for (size_t i = 0; i < ARRAY_LEN(begins); i++) {
+        struct world *world = world_with_lock_limit(1100);
+        run(world, OTHER, "INSERT INTO t SELECT generate_series(101, 1200)");
+        run(world, OTHER, "BEGIN; INSERT INTO t VALUES (-1)");
+        run(world, LARGE, begins[i]);
+        start(world, LARGE, "UPDATE t SET n = coalesce(n, 0) + 1 WHERE id > 0");
+        run(world, OTHER, "SELECT pg_sleep(2); UPDATE t SET n = 10 WHERE id = 1200; COMMIT");
+        assert_string_equal("ok", finish(world, LARGE));
+        run(world, LARGE, "COMMIT");
+        expect_rows(world, "SELECT n FROM t WHERE id = 1200", "11\n");
+        world_free(world);
+    }
+}
+
+TEST("1", 0, a_cascade_waits_like_any_other_writer) {
+    struct world *world = world_new();
+    run(world, LARGE, "CREATE TABLE c (id int REFERENCES t ON DELETE CASCADE, n int)");
+    run(world, LARGE, "INSERT INTO c SELECT id FROM t");
+    run(world, LARGE, "BEGIN; UPDATE c SET n = 1 WHERE id > 0");
+    start_blocked(world, OTHER, "DELETE FROM t WHERE id = 0");
+    run(world, LARGE, "COMMIT");
+    assert_string_equal("ok", finish(world, OTHER));
+    world_free(world);
 }
 
 TEST("1", 0, lock_table_still_waits_for_a_writer_that_escalation_has_passed) {

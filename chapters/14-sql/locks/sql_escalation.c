@@ -94,10 +94,10 @@ static enum status poll_writers(struct sql_context *context, uint64_t table_id, 
     return status;
 }
 
-/* Takes the lock, and gives earlier writers up to `wait_ns` to finish. Those that wait for a lock
+/* Takes the lock, and gives earlier writers a few seconds to finish. Those that wait for a lock
  * get only a short time, because it is probably one of this transaction's. */
-static enum status escalate(struct sql_context *context, const struct sql_table *table,
-                            uint64_t wait_ns, bool *taken, struct sql_error *error) {
+static enum status escalate(struct sql_context *context, const struct sql_table *table, bool *taken,
+                            struct sql_error *error) {
     struct env *env = context->server->options.env;
     struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
     enum ast_table_lock mode =
@@ -105,6 +105,7 @@ static enum status escalate(struct sql_context *context, const struct sql_table 
     changed->state = SQL_HAS_ASKED;
     TRY(sql_table_locks_escalate(context, table, mode, taken, error));
     if (!*taken) return STATUS_OK;
+    uint64_t wait_ns = LONG_WAIT_NS;
     if (context->lock_timeout_ns > 0 && context->lock_timeout_ns < wait_ns)
         wait_ns = context->lock_timeout_ns;
     uint64_t start_ns = env_now_ns(env);
@@ -129,17 +130,18 @@ enum status sql_escalation_lock_table(struct sql_context *context, const struct 
         return STATUS_OK;
     bool taken;
     threshold_note(context->server->options.env, THRESHOLD_ESCALATION_FEW_ROWS);
-    TRY(escalate(context, table, LONG_WAIT_NS, &taken, error));
+    TRY(escalate(context, table, &taken, error));
     return taken ? sql_table_locks_catch_up(context, error) : STATUS_OK;
 }
 
 /* In the middle of the statement, whose rows so far are locked. At SERIALIZABLE, a row that an
- * earlier writer inserts among them is a conflict too. It must be found before the statement ends. */
+ * earlier writer inserts among them is a conflict too. It must be found before the statement
+ * ends. */
 static enum status lock_in_place(struct sql_context *context, const struct sql_table *table,
                                  struct sql_error *error) {
     bool taken, serializable = txn_isolation_level(context->txn) == TXN_SERIALIZABLE;
     threshold_note(context->server->options.env, THRESHOLD_ESCALATION_MANY_ROWS);
-    TRY(escalate(context, table, serializable ? LONG_WAIT_NS : SHORT_WAIT_NS, &taken, error));
+    TRY(escalate(context, table, &taken, error));
     return taken && serializable ? sql_table_locks_catch_up(context, error) : STATUS_OK;
 }
 
