@@ -13,7 +13,7 @@
 #include "txn_ahead.h"
 #include "txn_internal.h"
 
-enum { DEFAULT_PAGE_ROWS = 256, PAGE_BYTES = 1024 * 1024 };
+enum { DEFAULT_PAGE_ROWS = 256, PAGE_BYTES = 1024 * 1024, SMALL_PAGE_BYTES = 32 * 1024 };
 
 struct txn_cursor {
     struct txn *txn;
@@ -39,6 +39,7 @@ struct txn_cursor {
     struct txn_ahead ahead;
 
     /* The current piece of the range: the leader's rows in it, and where it ends. */
+    struct budget memory; /* of the arena */
     struct arena arena;
     Cairn__KvScanReply *page; /* in the arena, or held by `ahead`; NULL: none */
     size_t page_next;
@@ -83,7 +84,9 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     buf_append_slice(&cursor->end, scan->end);
     buf_append_slice(&cursor->program, scan->program);
     cursor->exhausted = scan->end.len > 0 && slice_compare(scan->start, scan->end) >= 0;
-    arena_init_from(&cursor->arena, &txn->manager->replies);
+    budget_init(&cursor->memory, "page", 0, &txn->manager->replies);
+    cursor->memory.reserved_bytes = UINT64_MAX; /* a reply that was admitted must be unpacked */
+    arena_init_from(&cursor->arena, &cursor->memory);
     init_base(cursor, scan);
     cursor->on_progress = scan->on_progress;
     cursor->progress_arg = scan->progress_arg;
@@ -129,6 +132,7 @@ void txn_scan_close(struct txn_cursor *cursor) {
     buf_deinit(&cursor->piece_start);
     buf_deinit(&cursor->piece_end);
     arena_deinit(&cursor->arena);
+    budget_deinit(&cursor->memory);
     arena_deinit(&cursor->gap_arena);
     mem_free(cursor->rows);
     mem_free(cursor);
@@ -139,6 +143,13 @@ void txn_scan_close(struct txn_cursor *cursor) {
 static void set(struct buf *buf, struct slice slice) {
     buf_clear(buf);
     buf_append_slice(buf, slice);
+}
+
+/* Idle cursors may hold the memory for replies for long. Scans then go on without read-ahead, and
+ * with pages that are too small to be refused. */
+static bool is_memory_short(const struct txn_cursor *cursor) {
+    const struct budget *replies = &cursor->txn->manager->replies;
+    return budget_exceeded(replies, replies->limit_bytes / 2) != NULL;
 }
 
 /* The request for all that is left, regardless of borders and fences. */
@@ -179,11 +190,12 @@ static void find_range(struct txn_cursor *cursor) {
     set(&cursor->border, gap);
 }
 
-static enum status call_scan(struct txn_cursor *cursor, Cairn__KvScanReply **reply,
+static enum status call_scan(struct txn_cursor *cursor, bool is_small, Cairn__KvScanReply **reply,
                              struct error *error) {
     struct txn *txn = cursor->txn;
     const ProtobufCMessageDescriptor *type = &cairn__kv_scan_reply__descriptor;
     Cairn__KvScan scan = rest_of(cursor);
+    if (is_small) scan.limit_bytes = SMALL_PAGE_BYTES;
     struct slice key = buf_slice(&cursor->range_key), border = buf_slice(&cursor->border);
     if (cursor->has_border) *(cursor->reverse ? &scan.start : &scan.end) = rpc_bytes(border);
     mvcc_gaps_trim(&scan);
@@ -230,7 +242,10 @@ static enum status ask_range(struct txn_cursor *cursor, Cairn__KvScanReply **rep
     txn_ahead_drop(&cursor->ahead);
     for (unsigned times = 0;;) {
         find_range(cursor);
-        enum status status = call_scan(cursor, reply, error);
+        bool is_small = is_memory_short(cursor);
+        enum status status = call_scan(cursor, is_small, reply, error);
+        if (status == STATUS_TOO_LARGE && !is_small && cursor->program.len == 0)
+            status = call_scan(cursor, true, reply, error);
         if (status == STATUS_OK) txn_ahead_open(&cursor->ahead, *reply);
         if (status != STATUS_WRONG_RANGE) return status;
         TRY(txn_follow_borders(cursor->txn, &times, error));
@@ -240,7 +255,8 @@ static enum status ask_range(struct txn_cursor *cursor, Cairn__KvScanReply **rep
 /* Locks must not be taken on a guess, and fences must be known to hold. */
 static enum status take_ahead(struct txn_cursor *cursor, Cairn__KvScanReply **reply,
                               struct error *error) {
-    if (cursor->ahead.window == 0 || (cursor->flags & TXN_FOR_UPDATE)) return STATUS_OK;
+    if (cursor->ahead.window == 0 || (cursor->flags & TXN_FOR_UPDATE) || is_memory_short(cursor))
+        return STATUS_OK;
     Cairn__KvScan rest = rest_of(cursor);
     txn_fences_of_span(cursor->txn, rpc_slice(rest.start), rpc_slice(rest.end), &rest.n_fences);
     if (rest.n_fences > 0 || cursor->remaining < cursor->page_rows) return STATUS_OK;

@@ -124,6 +124,32 @@ TEST("11", 0, a_scan_goes_on_page_by_page_when_others_hold_all_memory_for_read_a
     run(scan_on_a_full_gateway);
 }
 
+static void fill_reply_memory(void *arg) {
+    (void)arg;
+    budget_charge(&node.txns->replies, TXN_AHEAD_GATEWAY_BYTES);
+}
+
+/* The memory runs out while the first page is under way. The rows of its range are no small
+ * reply. */
+static void scan_without_reply_memory(void *txn) {
+    static char wide[KV_SMALL_REPLY_BYTES / 2];
+    struct env_timer timer;
+    memset(wide, 'w', sizeof(wide) - 1);
+    for (int i = 0; i < RANGE_ROWS; i++)
+        put_alone(&node, keys[i], wide);
+    txn_manager_limit_replies(node.txns, TXN_AHEAD_GATEWAY_BYTES);
+    env_timer_init(&timer, fill_reply_memory, NULL);
+    env_timer_start(node.env, &timer, env_now_ns(node.env));
+    struct txn_cursor *cursor = txn_scan_open(txn, &(struct txn_scan){0});
+    expect_rows(cursor, 0, RANGE_ROWS - 1, wide);
+    expect_rows(cursor, RANGE_ROWS, ROWS - 1, "old");
+    txn_scan_close(cursor);
+    budget_release(&node.txns->replies, TXN_AHEAD_GATEWAY_BYTES);
+}
+TEST("11", 0, a_scan_goes_on_with_small_pages_when_others_hold_all_memory_for_replies) {
+    run(scan_without_reply_memory);
+}
+
 /* It has returned rows 0 to 39, and more are under way. */
 static struct txn_cursor *begin_scan(struct txn *txn) {
     struct txn_cursor *cursor = txn_scan_open(txn, &(struct txn_scan){0});
