@@ -5,9 +5,10 @@ import select
 import sys
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, skip, slow, test
+from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import SLOW, Cluster, until
 
+FIRST_TABLE = 101
 TIMEOUT_S = 300
 TIMEOUTS = {"timeout_s": TIMEOUT_S, "connect_timeout_s": TIMEOUT_S}
 END_CLIENTS = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'stalled'"
@@ -72,3 +73,14 @@ def wide_reads_stay_within_the_documented_memory():
                 equal(8000000, len(sql.query("SELECT v FROM t").value))
                 say(f"{peak_mb(cluster[1])} MB: {text}")
                 assert peak_mb(cluster[1]) <= 32 + 128 + 256 + 2 * 64 + 200, text
+
+
+@slow
+def the_index_check_takes_smaller_pages_if_the_rows_of_many_ranges_do_not_fit():
+    with Cluster(1, flags=["--sql-memory=64M"]) as cluster, cluster[1].connect(**TIMEOUTS) as sql:
+        sql.query("CREATE TABLE t (id int PRIMARY KEY, n int UNIQUE, v text)")
+        for first in range(0, 1000, 25):
+            if first % 250 == 125:
+                equal(0, cluster.cairn("range", "split", f"/{FIRST_TABLE}/1/{first}")[0])
+            sql.query(f"INSERT INTO t SELECT g, g, repeat('x', 80000) FROM generate_series({first}, {first + 24}) g")
+        within(cluster.cairn("check", deadline_s=TIMEOUT_S)[1], "1 index", "no differences found")

@@ -211,8 +211,10 @@ static const char *hint_of(enum status status) {
 
 enum status sql_error_from(struct sql_error *error, const struct error *lower) {
     const char *text = lower->message[0] != 0 ? lower->message : status_text(lower->status);
-    if (lower->cause == CAUSE_REPLY_MEMORY)
-        return sql_error_set(error, SQLSTATE_OUT_OF_MEMORY, "%s", text);
+    if (lower->cause == CAUSE_REPLY_MEMORY) {
+        (void)sql_error_set(error, SQLSTATE_OUT_OF_MEMORY, "%s", text);
+        return STATUS_TOO_LARGE; /* a caller that can ask for less does so */
+    }
     if (lower->status == STATUS_OUTDATED || lower->cause == CAUSE_SCHEMA_CHANGED) {
         (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
                             "could not serialize access due to a concurrent schema change");
