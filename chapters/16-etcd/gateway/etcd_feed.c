@@ -189,8 +189,9 @@ static void continue_fan_out(void *arg) {
     arena_reset(&feed->fan_out.arena);
     schedule_poll(feed, 0);
     if (feed->progress_owed == 0) return;
+    /* At once: under steady writes, the next fan-out begins before a stream's next step. */
     for (struct etcd_watch_stream *stream = feed->streams; stream != NULL; stream = stream->next)
-        if (stream->progress_owed > 0) etcd_watch_wake(stream);
+        etcd_watch_answer_progress(stream);
 }
 
 static void on_poll_reply(void *arg, const struct etcd_reply *reply) {

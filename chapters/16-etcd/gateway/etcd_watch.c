@@ -40,9 +40,15 @@ void etcd_watch_send(struct etcd_watch_stream *stream, Etcdserverpb__WatchRespon
 
 /* ---- progress ------------------------------------------------------------------------------- */
 
-static bool is_at_feed(struct etcd_watcher *watcher) {
-    int64_t revision = watcher->stream->server->feed->revision;
-    if (etcd_feed_has_served(watcher)) etcd_cursor_advance(&watcher->cursor, revision);
+/* The revision up to which the feed has served a synced watcher. */
+static int64_t served_revision(const struct etcd_watcher *watcher) {
+    const struct etcd_feed *feed = watcher->stream->server->feed;
+    bool is_due = watcher->group != NULL && !etcd_feed_has_served(watcher);
+    return is_due ? feed->fan_out.previous_revision : feed->revision;
+}
+
+static bool is_at(struct etcd_watcher *watcher, int64_t revision) {
+    if (watcher->group != NULL) etcd_cursor_advance(&watcher->cursor, served_revision(watcher));
     return etcd_cursor_is_at(&watcher->cursor, revision);
 }
 
@@ -53,13 +59,14 @@ static void send_progress(struct etcd_watch_stream *stream, int64_t watch_id, in
 }
 
 /* The client applies the response to every watcher of the stream, so it waits for all of them. */
-static void answer_progress_requests(struct etcd_watch_stream *stream) {
+void etcd_watch_answer_progress(struct etcd_watch_stream *stream) {
+    if (stream->progress_owed == 0 || !grpc_call_writable(stream->call)) return;
     struct etcd_feed *feed = stream->server->feed;
     int64_t revision = stream->watchers != NULL ? feed->revision : stream->progress_revision;
     if (stream->lagging != NULL || revision < stream->progress_revision) return;
     for (struct etcd_watcher *watcher = stream->watchers; watcher != NULL;
          watcher = watcher->hh.next)
-        if (!is_at_feed(watcher)) return;
+        if (!is_at(watcher, revision)) return;
     feed->progress_owed -= stream->progress_owed;
     for (; stream->progress_owed > 0; stream->progress_owed--)
         send_progress(stream, ETCD_NO_WATCH_ID, revision);
@@ -71,8 +78,9 @@ static void notify_idle_watchers(void *arg) {
     for (struct etcd_watcher *watcher = stream->watchers; watcher != NULL;
          watcher = watcher->hh.next) {
         if (!watcher->progress_notify) continue;
-        if (!watcher->has_sent && is_at_feed(watcher) && grpc_call_writable(stream->call))
-            send_progress(stream, watcher->id, stream->server->feed->revision);
+        int64_t revision = served_revision(watcher);
+        if (!watcher->has_sent && is_at(watcher, revision) && grpc_call_writable(stream->call))
+            send_progress(stream, watcher->id, revision);
         watcher->has_sent = false;
         wanted = true;
     }
@@ -175,8 +183,7 @@ static void step_stream(void *arg) {
     }
     if (stream->requests.len > 0 && stream->revision_read == NULL) read_revision(stream);
     etcd_watcher_catch_up(stream);
-    if (stream->progress_owed > 0 && grpc_call_writable(stream->call))
-        answer_progress_requests(stream);
+    etcd_watch_answer_progress(stream);
 }
 
 /* Runs from a timer, so that a long catch-up takes one page per turn of the loop. */

@@ -143,6 +143,8 @@ void etcd_flow_release_slot(struct etcd_watch_stream *stream);
 
 /* Schedules the stream's next step. */
 void etcd_watch_wake(struct etcd_watch_stream *stream);
+/* Answers its progress requests, if all of its watchers have reached the feed. */
+void etcd_watch_answer_progress(struct etcd_watch_stream *stream);
 /* A read on its behalf has failed: it retries later, or ends. */
 void etcd_watch_read_failed(struct etcd_watch_stream *stream, enum etcd_error error);
 /* Ends the call and frees the stream. */

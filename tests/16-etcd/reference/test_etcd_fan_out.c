@@ -125,3 +125,58 @@ ETCD_TEST("1", 0, watchers_may_end_between_two_slices_of_a_fan_out) {
     etcd_wait_ms(100);
     assert_int_equal(STREAMS - 281, read_events(0));
 }
+
+static void pause_fan_out(void *arg) {
+    (void)arg;
+    run_queue_unpost(&server->feed->fan_out.task);
+}
+
+static void send_and_pause(struct grpc_call *call, struct slice message) {
+    static struct env_task task = {.callback = pause_fan_out};
+    local_call_on_send(call, message);
+    env_post(server->env, &task);
+}
+
+static void pause_after_each_first_slice(void) {
+    static struct grpc_call_ops ops;
+    ops = *streams[0]->call.ops;
+    ops.send = send_and_pause;
+    streams[0]->call.ops = &ops;
+}
+
+static void expect_progress(struct local_call *stream, int64_t revision) {
+    const Etcdserverpb__WatchResponse *progress = local_call_take(stream);
+    assert_non_null(progress);
+    assert_int_equal(0, progress->n_events);
+    assert_int_equal(revision, progress->header->revision);
+}
+
+ETCD_TEST("1", 0, a_notification_during_a_fan_out_reports_the_revision_before_it) {
+    open_streams();
+    struct local_call *idle =
+        etcd_start("Watch/Watch", "create_request{key:a range_end:z progress_notify:1}");
+    etcd_received(idle);
+    pause_after_each_first_slice();
+    ETCD_DO("KV/Put", "key:k value:x");
+    etcd_wait_ms(5100);
+    expect_progress(idle, 1);
+    run_queue_post(&server->feed->fan_out.task);
+    assert_non_null(strstr(etcd_received(idle), "k=x(2,2,1)"));
+}
+
+ETCD_TEST("1", 0, progress_is_reported_although_one_fan_out_follows_another) {
+    open_streams();
+    struct local_call *last = streams[STREAMS - 1];
+    pause_after_each_first_slice();
+    ETCD_DO("KV/Put", "key:k value:x");
+    etcd_send(last, "progress_request{}");
+    etcd_wait_ms(100);
+    ETCD_DO("KV/Put", "key:k value:y");
+    assert_null(local_call_take(last));
+
+    run_queue_post(&server->feed->fan_out.task);
+    etcd_wait_ms(100);
+
+    assert_int_equal(1, read_events(STREAMS - 1));
+    expect_progress(last, 2);
+}
