@@ -66,3 +66,34 @@ def domains_wait_for_feature_level_6():
     with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as sql:
         error = error_of(sql.run, "CREATE DOMAIN d int")
         equal(("0A000", True), (error.sqlstate, "feature level 6" in str(error)), error)
+
+
+@test
+def an_array_of_a_subquery_is_not_in_the_domain_of_its_elements():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE DOMAIN d int; CREATE TABLE t AS SELECT ARRAY(SELECT 1::d) AS a")
+        equal("integer[]", sql.query("INSERT INTO t VALUES ('{2}') RETURNING pg_typeof(a)").value)
+
+
+@test
+def a_check_can_name_no_column_but_value():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        for sqlstate, name in [("42703", "tableoid"), ("42703", "d"), ("42P01", "d.value"), ("42P01", "d.*")]:
+            equal(sqlstate, error_of(sql.run, f"CREATE DOMAIN d int CHECK (to_json({name}) IS NULL)").sqlstate, name)
+
+
+@test
+def the_checks_of_returned_rows_release_their_memory():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("""CREATE DOMAIN d text CHECK (VALUE ~ '^[0-9]+@'); SET statement_memory = '8MB';
+            CREATE FUNCTION f() RETURNS SETOF d LANGUAGE sql AS $$SELECT generate_series(1, 5000) || '@'$$""")
+        equal("5000", sql.query("SELECT count(DISTINCT f) FROM f()").value)
+
+
+@test
+def a_view_can_be_replaced_by_one_that_gets_the_domain_from_a_function():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE DOMAIN d varchar(3); CREATE FUNCTION f() RETURNS d RETURN 'b'")
+        for value, expected in [("'a'::d", "a"), ("f()", "b"), ("'c'::d", "c")]:
+            sql.run(f"CREATE OR REPLACE VIEW v AS SELECT {value} AS a")
+            equal(expected, sql.query("TABLE v").value)

@@ -65,3 +65,25 @@ def the_rows_of_each_call_count_against_memory_and_the_rest_is_refused():
                           "CREATE FUNCTION f(OUT r t) LANGUAGE sql AS 'TABLE t'",
                           "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'"]:
             fails("0A000", lambda: session.run(statement))
+
+
+@test
+def routines_are_not_confused_with_the_special_forms_of_from():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run(f"{TABLE}; {ROUTINES[0]}")
+        fails("42883", lambda: session.run("CALL pg_show_all_settings()"))
+        fails("42704", lambda: session.run("CALL json_populate_record(NULL::t, '{}')"))
+        fails("0A000", lambda: session.run("SELECT * FROM CAST(all_rows() AS text)"))
+        session.run("CREATE FUNCTION unnest(a int, b int) RETURNS SETOF int LANGUAGE sql AS 'SELECT a + b'")
+        equal("3", session.query("SELECT * FROM public.unnest(1, 2)").value)
+
+
+@test
+def a_volatile_set_is_computed_after_the_sort_and_only_up_to_the_limit():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run(f"""{TABLE}; INSERT INTO t SELECT generate_series(1, 5);
+            CREATE FUNCTION take(n int) RETURNS SETOF int LANGUAGE sql AS 'DELETE FROM t WHERE id = n RETURNING id'""")
+        equal("1", session.query("SELECT take(id) FROM t ORDER BY id LIMIT 1").value)
+        equal("5", session.query("SELECT take(id) FROM t ORDER BY -id LIMIT 1").value)
+        equal("2", session.query("SELECT take(id - 1) FROM t ORDER BY id + 0 LIMIT 1").value)
+        equal("{3,4}", session.query("SELECT array_agg(id ORDER BY id) FROM t").value)

@@ -99,3 +99,14 @@ def what_release_0_6_cannot_read_is_not_stored_at_level_4():
         equal("calls", sql.query("SELECT * FROM pg_stat_statements s (a, b, c, d, e, f)").columns[6])
         equal("cairn", sql.query("SELECT DISTINCT rolname FROM pg_stat_statements, pg_roles WHERE oid = userid").value)
         sql.query("CREATE VIEW v AS SELECT FROM pg_stat_user_tables, pg_stat_user_indexes, information_schema.columns")
+
+
+@test
+def definitions_that_release_0_7_cannot_read_need_level_6():
+    path = """'$ ? (@ like_regex "a")'"""
+    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as sql:
+        for statement in (f"CREATE TABLE t (j jsonb, p jsonpath, CHECK (j @? coalesce(p, {path})))",
+                          f"CREATE TABLE t (p jsonpath DEFAULT {path})", f"CREATE VIEW v AS SELECT {path}::jsonpath",
+                          "CREATE VIEW v AS TABLE information_schema.column_privileges"):
+            fails("0A000", lambda: sql.run(statement), "feature level 6")
+        equal("f", sql.query(f"SELECT '1'::jsonb @? {path}").value)

@@ -1,4 +1,5 @@
 /* sql_binder_domain.c - the definition of a domain, and columns and parameters that have one. */
+#include "sql_ast_walk.h"
 #include "sql_binder_internal.h"
 
 #define REFUSE(binder, what)                                                                       \
@@ -78,6 +79,17 @@ enum status bind_param(struct binder *binder, const struct ast_expr *param, stru
 
 /* ---- CREATE DOMAIN --------------------------------------------------------------------------- */
 
+/* A domain is stored like a table, but has neither system columns nor a whole row. */
+static enum status refuse_other_column(void *error, const struct ast_expr *node) {
+    if (node->kind != AST_COLUMN && node->kind != AST_STAR) return STATUS_OK;
+    if (node->table)
+        return sql_error_set_at(error, node->position, SQLSTATE_UNDEFINED_TABLE,
+                                "missing FROM-clause entry for table \"%s\"", node->table);
+    if (node->kind == AST_STAR || strcmp(node->name, "value") == 0) return STATUS_OK;
+    return sql_error_set_at(error, node->position, SQLSTATE_UNDEFINED_COLUMN,
+                            "column \"%s\" does not exist", node->name);
+}
+
 static enum status bind_domain_checks(struct binder *binder, const struct ast_create_table *create,
                                       struct sql_table *domain) {
     static const char *const names[] = {[AST_PRIMARY_KEY] = "primary key",
@@ -91,6 +103,7 @@ static enum status bind_domain_checks(struct binder *binder, const struct ast_cr
             return sql_error_set(binder->error, SQLSTATE_SYNTAX_ERROR,
                                  "%s constraints not possible for domains",
                                  names[create->constraints[i].kind]);
+        TRY(ast_expr_walk(create->constraints[i].check, refuse_other_column, binder->error));
     }
     TRY(bind_constraints(binder, create, domain));
     return binder->routine_count > 0 ? REFUSE(binder, "domain checks that call stored functions")

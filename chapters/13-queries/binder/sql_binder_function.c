@@ -113,6 +113,9 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
         TRY(bind_expr_in(binder, &called, in_from, bound));
         TRY(refuse_rows_below(binder, *bound,
                               "set-returning functions must appear at top level of FROM"));
+        if (call->kind == AST_CAST && sql_expr_routine(*bound) && returns_record(*bound))
+            return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                    "casting a function's row is not supported");
         TRY(sql_build_output(binder->build, *bound, bound, binder->error));
         mention_result(binder, from, sql_expr_routine(*bound));
         bool alias = from->alias != NULL && from->calls.count == 1;
@@ -141,7 +144,8 @@ static enum status bind_settings(struct binder *binder, const struct ast_from *f
     const struct ast_relation view = {.schema = "pg_catalog", .name = "pg_settings"};
     const struct sql_table *table;
     if (from->calls.count > 1 || from->ordinality || call->kind != AST_CALL || !binder->catalog ||
-        call->args.count > 0 || strcmp(call->name, "pg_show_all_settings") != 0 ||
+        call->of_procedure || call->args.count > 0 ||
+        strcmp(call->name, "pg_show_all_settings") != 0 ||
         (call->schema && strcmp(call->schema, view.schema) != 0))
         return STATUS_NOT_FOUND;
     TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_5, call->name, call->position,

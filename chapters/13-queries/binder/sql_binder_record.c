@@ -22,7 +22,7 @@ static const struct record_function {
 
 static const struct record_function *find_record_function(const struct ast_from *from) {
     const struct ast_expr *call = from->calls.items[0];
-    if (from->calls.count > 1 || call->kind != AST_CALL) return NULL;
+    if (from->calls.count > 1 || call->kind != AST_CALL || call->of_procedure) return NULL;
     if (call->schema && strcmp(call->schema, "pg_catalog") != 0) return NULL;
     for (size_t i = 0; i < ARRAY_LEN(record_functions); i++) {
         const struct record_function *function = &record_functions[i];

@@ -79,7 +79,7 @@ static enum status bind_plain(struct binder *binder, const struct ast_expr *expr
     *out = ask(binder, collects ? SQL_SUBQUERY_ARRAY : SQL_SUBQUERY_VALUE, query, type,
                expr->position);
     (*out)->collation = (uint16_t)query->outputs[0].column.collation;
-    (*out)->domain = query->outputs[0].column.domain;
+    if (!collects) (*out)->domain = query->outputs[0].column.domain;
     return STATUS_OK;
 }
 

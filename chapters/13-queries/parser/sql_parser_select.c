@@ -109,7 +109,8 @@ static void function_alias(struct parser *parser, struct ast_from *node) {
 /* unnest(a, b) stands for ROWS FROM (unnest(a), unnest(b)). */
 static void add_calls(struct parser *parser, struct ast_from *node, struct ast_expr *call) {
     bool several = !parser_failed(parser) && call->kind == AST_CALL && call->args.count > 1 &&
-                   strcmp(call->name, "unnest") == 0;
+                   strcmp(call->name, "unnest") == 0 &&
+                   (!call->schema || strcmp(call->schema, "pg_catalog") == 0);
     for (size_t i = 0; several && i < call->args.count; i++) {
         struct ast_expr *one = arena_dup(parser->arena, call, sizeof(*call));
         one->args = (struct ast_exprs){&call->args.items[i], 1};

@@ -389,6 +389,26 @@ static bool sorts_first(const struct bound_select *select) {
     return false;
 }
 
+/* So is a volatile output that returns a set, unless a key returns one too. Returns NULL if that
+ * does not apply; otherwise replaces the keys in `outputs` by columns of the result. */
+static struct sql_plan *plan_sort_before_rows(struct planner *planner, struct sql_plan *input,
+                                              struct sql_expr **outputs, bool is_sorted) {
+    const struct bound_select *select = planner->select;
+    bool postpones = false;
+    if (!sorts_first(select)) return NULL;
+    for (uint32_t i = 0; i < select->output_count; i++) {
+        if (!planner_has_rows(outputs[i])) continue;
+        if (is_sort_key(select, i)) return NULL;
+        postpones |= sql_expr_is_volatile(outputs[i]);
+    }
+    if (!postpones) return NULL;
+    if (is_sorted) return input;
+    struct sql_plan *plan = planner_sort_input(planner, input, outputs, false);
+    for (uint32_t i = 0; i < select->order_count; i++)
+        outputs[select->order[i].column] = planner_column(planner, plan, input->column_count + i);
+    return plan;
+}
+
 /* With ORDER BY, `input` is its sort. That may name only some of the keys: the others are added. */
 static struct sql_plan *plan_distinct_on(struct planner *planner, struct sql_plan *input) {
     const struct bound_select *select = planner->select;
@@ -494,6 +514,7 @@ static enum status plan_above_joins(struct planner *planner, struct planned inpu
     TRY(planner_check(planner->arena, planner->error));
     if (!input.sorted) input.sorted = planner_has_order(planner, plan, outputs);
     struct sql_plan *chosen = plan_distinct_on_first(planner, plan, outputs);
+    if (!chosen) chosen = plan_sort_before_rows(planner, plan, outputs, input.sorted);
     if (chosen) plan = chosen;
     struct sql_plan *many = planner_output_rows(planner, plan, outputs, select->output_count);
     input.sorted = chosen || (input.sorted && many == plan);

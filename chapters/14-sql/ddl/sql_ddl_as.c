@@ -175,6 +175,8 @@ static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
         /* Release 0.3 stored the modifier of a column that the query casts to a type without. */
         bool same_typmod =
             was->type.typmod == is->type.typmod || (same_query && is->type.typmod < 0);
+        /* A function's result has its domain, but not the domain's modifier. */
+        same_typmod |= was->domain != 0 && (is->domain != 0 || is->type.typmod < 0);
         if (was->type.type == is->type.type && same_typmod) continue;
         return sql_error_set(ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
                              "cannot change data type of view column \"%s\" from %s to %s",

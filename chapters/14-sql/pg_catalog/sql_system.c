@@ -216,6 +216,8 @@ static enum status check_level(struct sql_context *context, const struct sql_tab
         return sql_build_require_level(&build, FEATURE_LEVEL_4, table->name, 0, error);
     if (sql_is_among(slice_of_string(table->name), since_level_5))
         return sql_build_require_level(&build, FEATURE_LEVEL_5, table->name, 0, error);
+    if (strcmp(table->name, "column_privileges") == 0)
+        return sql_build_require_level(&build, FEATURE_LEVEL_6, table->name, 0, error);
     for (uint32_t i = 0; i < table->column_count; i++)
         TRY(sql_build_require_level(&build, sql_type_info(table->columns[i].type.type)->level,
                                     table->name, 0, error));

@@ -98,9 +98,17 @@ enum status pl_convert(struct pl_frame *frame, struct sql_typed type, struct sql
 enum status pl_check_domain(struct pl_frame *frame, uint32_t domain, struct sql_datum *value) {
     if (domain == 0) return STATUS_OK;
     struct sql_build build = build_of(frame);
+    struct sql_eval_context eval = frame->eval;
+    struct arena arena; /* RETURN QUERY checks all its rows before frame->scratch is reset */
+    arena_init_from(&arena, frame->scratch.budget);
+    build.arena = eval.arena = &arena;
     struct sql_expr *checked = sql_build_const(&build, *value, 0);
-    TRY(sql_build_domain(&build, domain, &checked, frame->error));
-    return sql_expr_eval_datum(checked, &frame->eval, value, frame->error);
+    struct sql_datum result;
+    enum status status = sql_build_domain(&build, domain, &checked, frame->error);
+    if (status == STATUS_OK) status = sql_expr_eval_datum(checked, &eval, &result, frame->error);
+    if (status == STATUS_OK) *value = sql_datum_dup(&frame->scratch, &result);
+    arena_deinit(&arena);
+    return status;
 }
 
 /* ---- assignment ------------------------------------------------------------------------------ */
