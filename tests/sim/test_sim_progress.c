@@ -165,10 +165,9 @@ static void overload_with_updates(uint64_t seed) {
     struct sql_traffic *updates = sql_traffic_new(&cluster, update);
     updates->arrivals.gateway = any_machine();
 
-    /* At higher rates, a distant gateway's lock is granted so late that the statement times out
-     * while the reply travels, and almost none succeeds. */
     struct overload overload = calibrate(&updates->arrivals, NS_PER_S);
     expect_goodput(&overload, 2, 0.5);
+    expect_goodput(&overload, 4, 0.35); /* every winner has had to ask for its lock twice */
     expect_goodput(&overload, 0.5, 0.4);
 
     arrivals_drain(&updates->arrivals);
@@ -183,6 +182,11 @@ static void overload_with_updates(uint64_t seed) {
 TEST("1", 0, updates_of_one_row_survive_overload) {
     TEST_LIMIT(600000);
     for_each_seed(SEEDS, overload_with_updates);
+}
+
+TEST("1", 0, row_locks_are_not_granted_just_before_their_timeout) {
+    TEST_LIMIT(600000);
+    overload_with_updates(46);
 }
 
 /* ---- a lease in a flood --------------------------------------------------------------------- */

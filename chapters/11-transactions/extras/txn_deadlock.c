@@ -106,15 +106,42 @@ void txn_set_lock_alarm(struct txn *txn, struct env_timer *alarm, uint64_t limit
     txn->lock_limit_ns = limit_ns;
 }
 
+/* Two timeouts so close together come from different sessions. */
+static void note_lock_timeout(struct txn *txn) {
+    struct txn_manager *manager = txn->manager;
+    uint64_t now_ns = env_now_ns(manager->options.env);
+    if (now_ns - manager->lock_timed_out_ns < txn->lock_limit_ns / 2)
+        manager->locks_congested_until_ns = now_ns + txn->lock_limit_ns;
+    manager->lock_timed_out_ns = now_ns;
+}
+
+/* Under overload, each waiter would reach the head of the queue just before its timeout, and time
+ * out while the reply travels. So while waits keep timing out, a waiter asks anew after three
+ * quarters of its time: it learns that it has the lock, or goes to the back of the queue. */
+static enum status await_with_alarm(struct txn *txn, const struct kv_call *call,
+                                    struct error *error) {
+    struct txn_manager *manager = txn->manager;
+    struct env *env = manager->options.env;
+    struct kv_call first = *call;
+    first.request.deadline_ns = env_deadline_ns(env, txn->lock_limit_ns / 4 * 3);
+    env_timer_start(env, txn->lock_alarm, env_deadline_ns(env, txn->lock_limit_ns));
+    enum status status = STATUS_DEADLINE;
+    if (env_now_ns(env) < manager->locks_congested_until_ns &&
+        first.request.deadline_ns < call->request.deadline_ns)
+        status = kv_await(manager->options.kv, &first, &txn->reply, error);
+    if (status == STATUS_DEADLINE) status = kv_await(manager->options.kv, call, &txn->reply, error);
+    if (!env_timer_started(txn->lock_alarm)) note_lock_timeout(txn);
+    env_timer_stop(txn->lock_alarm);
+    return status;
+}
+
 enum status txn_await_locks(struct txn *txn, const struct kv_call *call, struct error *error) {
-    struct env *env = txn->manager->options.env;
     struct txn_wait wait = {.key = call->key};
     txn->wait = &wait;
     look_soon(txn->manager);
-    if (txn->lock_alarm)
-        env_timer_start(env, txn->lock_alarm, env_deadline_ns(env, txn->lock_limit_ns));
-    enum status status = kv_await(txn->manager->options.kv, call, &txn->reply, error);
-    if (txn->lock_alarm) env_timer_stop(txn->lock_alarm);
+    enum status status = txn->lock_alarm
+                             ? await_with_alarm(txn, call, error)
+                             : kv_await(txn->manager->options.kv, call, &txn->reply, error);
     txn->wait = NULL;
     if (wait.is_victim) counter_add(txn->manager->deadlocks, 1);
     return wait.is_victim ? error_set(error, STATUS_DEADLOCK, "deadlock detected") : status;

@@ -29,9 +29,10 @@ struct txn_manager {
     struct txn *first;     /* all transactions */
     size_t count;
     struct env_timer heartbeat, deadlock_search;
-    struct notice *notices;         /* under way */
-    struct retired_buffer *retired; /* txn_buffer_free */
-    size_t ahead_bytes;             /* of all cursors (txn_ahead.h) */
+    uint64_t lock_timed_out_ns, locks_congested_until_ns; /* txn_deadlock.c */
+    struct notice *notices;                               /* under way */
+    struct retired_buffer *retired;                       /* txn_buffer_free */
+    size_t ahead_bytes;                                   /* of all cursors (txn_ahead.h) */
     struct counter *begun, *refreshed, *dead, *retried, *unknown, *deadlocks;
     struct counter *committed, *conflicts, *duplicates;
 };
