@@ -245,11 +245,12 @@ TEST("1", 0, lease_renewals_pass_a_flood_of_puts) {
 
 /* ---- clients that stop reading -------------------------------------------------------------- */
 
-/* One copy of a value for each watcher is more than the node may buffer. */
+/* One copy of a value for each watcher is more than the node may buffer. The limit cannot be lower:
+ * a page of events, of over 1 MiB, must fit into the half that paced responses leave free. */
 static void watch_large_puts(uint64_t seed) {
-    enum { WATCHERS = 24 };
+    enum { WATCHERS = 32 };
     prepare_cluster(seed);
-    thresholds.values[THRESHOLD_GRPC_BUFFERED_BYTES] = pick(1536, 2048) * KIB;
+    thresholds.values[THRESHOLD_GRPC_BUFFERED_BYTES] = pick(2400, 2800) * KIB;
     form_cluster();
     struct etcd_traffic *puts = etcd_traffic_new(&cluster);
     uint64_t node_index = pick(0, node_count - 1), stalled = pick(1, WATCHERS / 2);
@@ -258,7 +259,7 @@ static void watch_large_puts(uint64_t seed) {
     arrivals_set_rate(&puts->arrivals, 5);
     sim_run(cluster.sim, 3 * NS_PER_S);
 
-    puts->value_bytes = pick(90, 120) * KIB;
+    puts->value_bytes = pick(100, 120) * KIB;
     struct outcome_counts counts = arrivals_measure(&puts->arrivals, 4 * NS_PER_S);
     etcd_traffic_check(puts);
 
