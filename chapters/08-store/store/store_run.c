@@ -147,9 +147,9 @@ static enum work_lane lane_of(const struct operation *operation) {
     return operation->evaluation.is_long ? LANE_SCAN : LANE_READ;
 }
 
-/* On a thread of a lane: touches this operation, the snapshot and one counter. The lanes can produce
- * large replies faster than the loop passes them on; then the operation has to queue again. A command
- * that submits its own work has its own limit. */
+/* On a thread of a lane: touches this operation, the snapshot and one counter. The lanes can
+ * produce large replies faster than the loop passes them on; then the operation has to queue again.
+ * A command that submits its own work has its own limit. */
 static void run_on_lane(void *arg) {
     struct operation *operation = arg;
     _Atomic size_t *waiting = operation->store->options.lane_reply_bytes;

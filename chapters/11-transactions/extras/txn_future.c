@@ -32,7 +32,8 @@ static void future_done(struct kv_call *call, enum status status, struct slice r
         future_destroy(future);
         return;
     }
-    /* Half of the memory is left to calls that cannot be postponed, such as this one's repetition. */
+    /* Half of the memory is left to calls that cannot be postponed, such as this one's
+     * repetition. */
     struct budget *memory = &future->txn->manager->replies;
     if (status == STATUS_OK && reply.len > KV_SMALL_REPLY_BYTES &&
         budget_exceeded(memory, memory->limit_bytes / 2))

@@ -124,7 +124,7 @@ enum status bind_default(struct binder *binder, const struct sql_table_column *c
                          struct sql_expr **out) {
     struct sql_expr *expr = sql_build_null(binder->build, 0);
     const struct sql_table_column *source = column;
-    if (column->generation == AST_STORED) /* a placeholder, which no domain checks */
+    if (column->generation == AST_STORED) /* computed later, so no domain checks it now */
         return sql_build_assignment(binder->build, expr, column->type, column->name, out,
                                     binder->error);
     if (!column->default_text && column->domain)

@@ -3,14 +3,14 @@
  * Row locks are limited, and none covers a row that is yet to be inserted. Beyond them a write is
  * only validated, so a large one could lose against small ones for ever. It takes the table lock
  *
- *  - after it has lost conflicts. It is then repeated without its row locks, for which other writers
- *    may be waiting, and takes a new snapshot once they have finished;
+ *  - after it has lost conflicts. It is then repeated without its row locks, for which other
+ *    writers may be waiting, and takes a new snapshot once they have finished;
  *  - before it runs out of row locks, if the commit comes later: it could not be repeated then.
  *    It goes on where it is. A repetition would double the work, and leave gaps in sequences.
  *
  * The lock holds back new writers. Earlier ones get some time to finish, and may continue after it.
- * SELECT FOR UPDATE waits too, or the UPDATE that follows would wait while it holds a row. The checks
- * of foreign keys wait only if the statement deletes rows or assigns to a key.
+ * SELECT FOR UPDATE waits too, or the UPDATE that follows would wait while it holds a row. The
+ * checks of foreign keys wait only if the statement deletes rows or assigns to a key.
  *
  * The lock only decides who waits; the commit validates as always. So in a deadlock the lock is
  * released, and no transaction fails (sql_deadlock.c). */
