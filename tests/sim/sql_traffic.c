@@ -74,7 +74,8 @@ static struct pooled_client *find_idle(struct sql_traffic *traffic, uint64_t mac
 static void start_statement(void *arg, uint64_t machine) {
     struct sql_traffic *traffic = arg;
     struct pooled_client *pooled = find_idle(traffic, machine);
-    if (pooled == NULL) {
+    bool is_any_running = env_timer_started(&traffic->poll);
+    if (pooled == NULL || (traffic->options.one_at_a_time && is_any_running)) {
         traffic->arrivals.counts.failed++;
         return;
     }

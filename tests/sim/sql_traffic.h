@@ -14,6 +14,7 @@ struct sql_traffic_options {
     const char *rows;    /* that every success must return; NULL: any */
     uint64_t timeout_ns; /* after which the client disconnects; 0: five seconds */
     bool stops_reading;  /* after it has sent the statement */
+    bool one_at_a_time;  /* a request fails while an earlier one is running */
 };
 
 struct sql_traffic {

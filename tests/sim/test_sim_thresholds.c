@@ -62,11 +62,13 @@ static const struct {
                {.statement = "SELECT count(*), sum(amount), max(sweeps) - min(sweeps) FROM stock",
                 .rows = "30|0|0\n"}},
     [NOTE] = {6, {.statement = "INSERT INTO notes VALUES (0)"}},
-    /* A new note conflicts with every attempt, so it finishes only by lock escalation. */
+    /* A new note conflicts with every attempt, so it finishes only by lock escalation. With slow
+     * disks that takes seconds, and in a queue of these each client would give up in mid-run. */
     [SLOW_EDIT] =
         {1,
          {.statement =
-              "UPDATE notes SET n = n + 1 WHERE n > 0 AND (SELECT pg_sleep(0.2)::text = '')"}},
+              "UPDATE notes SET n = n + 1 WHERE n > 0 AND (SELECT pg_sleep(0.2)::text = '')",
+          .one_at_a_time = true}},
     [STALLED_READ] = {2,
                       {.statement = WIDE_SQL, .stops_reading = true, .timeout_ns = 3 * NS_PER_S}},
 };
