@@ -154,3 +154,13 @@ def a_correlated_join_hashes_its_small_side_if_the_large_one_does_not_fit():
         equal(in_memory[0], "0|0|6000000|6000 1|1|1001|1")
         sql.query("SET statement_memory = '5MB'")
         equal([answer(sql, query) for query in queries], in_memory)
+
+
+@test
+def lookups_in_every_arm_of_a_union_fit_in_memory():
+    with shop() as sql:
+        arms = " UNION ".join(f"SELECT id, {arm} FROM sale" for arm in range(4))
+        query = f"SELECT count(*), sum(n) FROM sale s LEFT JOIN ({arms}) u (k, n) ON k = s.customer WHERE s.id % 2 = 1"
+        assert "Lookup or Scan" in explain(sql, query)
+        sql.query("SET statement_memory = '6MB'")
+        equal(answer(sql, query), "24000|36000")

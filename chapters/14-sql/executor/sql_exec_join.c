@@ -190,19 +190,33 @@ static bool may_stop_early(const struct sql_node *node) {
            (demand == SQL_DEMAND_CLIENT && node->exec->source->may_pause);
 }
 
+static uint32_t count_arms(const struct sql_plan *plan) {
+    if (plan->kind == SQL_PLAN_APPEND) return count_arms(plan->left) + count_arms(plan->right);
+    if (plan->kind == SQL_PLAN_HASH_JOIN) return count_arms(plan->right);
+    return plan->left ? count_arms(plan->left) : 1;
+}
+
+/* Each arm of a UNION builds a span for each kept row, with several copies of its key. */
+static bool has_room_for_more_spans(const struct sql_node *node) {
+    enum { SPAN_BYTES = 1024, KEY_COPIES = 4 };
+    const struct join_state *state = node->state;
+    uint64_t rows = (uint64_t)state->store.row_count + SQL_BATCH_ROWS;
+    uint64_t bytes = rows * SPAN_BYTES + KEY_COPIES * node->memory.used_bytes;
+    return !budget_exceeded(node->exec->memory, bytes * count_arms(node->plan->left));
+}
+
 /* A selective filter leaves small batches, which are worth collecting for one request. Never more
  * rows are awaited than have asked before, so the first results are not delayed. But a query would
  * compute its groups again for each batch, so it gets as many rows as fit in memory, or
  * fast-growing batches if its first results may be enough. */
 static bool has_enough_to_look_up(const struct sql_node *node) {
-    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024, SPAN_BYTES = 1024, GROWTH = 8 };
+    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024, GROWTH = 8 };
     const struct join_state *state = node->state;
     uint32_t rows = state->store.row_count;
     if (state->choice && rows > 0)
         return sql_exec_is_full(node, &node->memory) ||
                (may_stop_early(node) && rows >= GROWTH * state->asked_rows) ||
-               (!prefers_whole_query(state) &&
-                budget_exceeded(node->exec->memory, (uint64_t)rows * SPAN_BYTES));
+               (!prefers_whole_query(state) && !has_room_for_more_spans(node));
     return rows > 0 &&
            (node->plan->join.in_order || node->exec->row_by_row || rows >= state->asked_rows ||
             rows >= ENOUGH_ROWS || node->memory.used_bytes >= ENOUGH_BYTES);
