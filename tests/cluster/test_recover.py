@@ -156,7 +156,7 @@ def recover_gives_up_a_range_without_replicas_only_with_force():
         make_table(survivor)
         cluster.add()
         until("the range has moved", lambda: cluster.cairn("range", "move", TABLES, "1", "2")[0] == 0)
-        until("its replica is erased", lambda: f"a replica has gone node=1 range={TABLES}" in survivor.log_text())
+        until("its replica is erased", lambda: f"replica removed node=1 range={TABLES}" in survivor.log_text())
         cluster.kill_all()
         within(cairn(1, "recover", cluster[2].data), "catalog")
         within(cairn(1, "recover", survivor.data, f"--output={new}"), "all data", "--force")

@@ -164,7 +164,7 @@ TEST("4", 0, a_node_that_has_restarted_says_that_it_lacks_the_beginning_of_the_s
     assert_status(STATUS_NOT_FOUND,
                   replica_set_receive_chunk(troupe->nodes[2].set, 1,
                                             buf_slice(&tap.chunks[tap.count - 1]), &next, &error));
-    assert_non_null(strstr(error.message, "beginning"));
+    assert_non_null(strstr(error.message, "first chunk"));
     finish(troupe);
 }
 
