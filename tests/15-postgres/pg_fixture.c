@@ -1,5 +1,6 @@
 /* pg_fixture.c - see pg_fixture.h. */
 #include "pg_fixture.h"
+#include "sql_server.h"
 
 /* ---- the server ----------------------------------------------------------------------------- */
 
@@ -273,4 +274,11 @@ void pg_peer_query(struct pg_peer *peer, const char *script, const char *expecte
     pg_peer_send(peer, &bytes);
     pg_peer_expect(peer, expected);
     buf_deinit(&bytes);
+}
+
+void pg_fixture_limit_memory(struct pg_fixture *fixture, uint64_t limit_bytes) {
+    struct sql_server *server = sql_solo_server(fixture->sql);
+    server->memory.limit_bytes = limit_bytes;
+    if (server->superuser_memory.reserved_bytes > limit_bytes)
+        server->superuser_memory.reserved_bytes = limit_bytes;
 }

@@ -67,4 +67,7 @@ void pg_peer_expect(struct pg_peer *peer, const char *expected);
 /* Sends a simple query and expects. */
 void pg_peer_query(struct pg_peer *peer, const char *script, const char *expected);
 
+/* Sets the memory of all sessions, as if the server had been started with it. */
+void pg_fixture_limit_memory(struct pg_fixture *fixture, uint64_t limit_bytes);
+
 #endif

@@ -597,8 +597,7 @@ TEST("4", 5, cancel_request_with_the_key_ends_the_statement_and_one_without_does
 TEST("4", 0, message_that_the_node_has_no_memory_for_is_dropped) {
     struct conversation c;
     begin(&c);
-    struct budget *memory = sql_server_memory(sql_solo_server(c.fixture.sql));
-    memory->limit_bytes = 4 << 20;
+    pg_fixture_limit_memory(&c.fixture, 4 << 20);
     struct buf query = BUF_INIT;
     buf_append_string(&query, "SELECT 1 AS a --");
     buf_append_zeros(&query, 3 << 20);
@@ -606,7 +605,7 @@ TEST("4", 0, message_that_the_node_has_no_memory_for_is_dropped) {
     pg_send_query(&c.out, buf_slice(&query));
     say(&c, "E 53200 out of memory\nZ I\n");
     pg_peer_query(&c.peer, "SELECT 1 AS a", "T a:23\nD 1\nC SELECT 1\nZ I\n");
-    memory->limit_bytes = 64 << 20;
+    pg_fixture_limit_memory(&c.fixture, 64 << 20);
     pg_send_query(&c.out, buf_slice(&query));
     say(&c, "T a:23\nD 1\nC SELECT 1\nZ I\n");
     buf_deinit(&query);
@@ -616,8 +615,9 @@ TEST("4", 0, message_that_the_node_has_no_memory_for_is_dropped) {
 TEST("4", 0, values_of_a_bind_are_read_within_the_memory_of_the_session) {
     struct conversation c;
     begin(&c);
-    sql_server_memory(sql_solo_server(c.fixture.sql))->limit_bytes = 256 << 10;
-    struct slice values[] = {SQL("[1e131071, 1e131071, 1e131071, 1e131071]"), SQL("never read")};
+    pg_fixture_limit_memory(&c.fixture, 256 << 10);
+#define HALF_MB "1e131071, 1e131071, 1e131071, 1e131071, " /* a superuser may always use 1 MB */
+    struct slice values[] = {SQL("[" HALF_MB HALF_MB HALF_MB "0]"), SQL("never read")};
     pg_send_parse(&c.out, "", SQL("SELECT $1::jsonb, $2::int"), NULL, 0);
     pg_send_bind(&c.out, "", "", values, 2, PG_TEXT);
     pg_send_sync(&c.out);
