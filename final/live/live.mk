@@ -4,7 +4,7 @@ $(if $(call needed,live/record),$(eval $(call program,live/record,$(LIVE_RECORDE
 
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
-LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c \
+LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_ingest.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c \
                %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_ABSENT += chapters/17-operations/security/% chapters/17-operations/backup/% %/backup.pb-c.c
 LIVE_ABSENT += %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c %/sql_functions_crypt.c

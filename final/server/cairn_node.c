@@ -21,6 +21,7 @@
 #include "partial_partition.h"
 #include "range_checksum.h"
 #include "range_names.h"
+#include "replica_ingest.h"
 #include "routines.h"
 #include "row_cache.h"
 #include "search_plugin.h"
@@ -76,6 +77,7 @@ static void open_replicas(struct cairn_node *node) {
         set.transport_arg = node->guard;
     }
     node->replicas = replica_set_new(&set);
+    replica_ingest_enable(node->replicas);
     node->election_timeout =
         (struct election_timeout){.env = node->env,
                                   .log = node->log,

@@ -58,7 +58,7 @@ def load_and_kill(pool, gateway, victim, script):
 
 
 def build_and_kill(pool, builder, observer, victim, name, statement):
-    """Kills any node once the build is past its unsorted beginning. The job outlives its session."""
+    """Kills any node once the build writes its sorted entries. The job outlives its session."""
     def job():
         with contextlib.suppress(pgwire.PgError):
             return next((row for row in query(observer, "SHOW JOBS").rows if name in row[1]), None)
@@ -104,6 +104,7 @@ def one_round(prng):
             load_and_kill(pool, gateway, prng.choice(others), script)
             equal((str(ROWS), str(ROWS * (ROWS + 1) // 2)),
                   tuple(query(gateway, "SELECT count(*), sum(id) FROM t").rows[0]))
+        assert metric(gateway, "cairn_raft_ingested_bytes_total") > 0
         stopping = threading.Event()
         writers = [pool.submit(write_until, stopping, node, random.Random(prng.random())) for node in others]
         try:

@@ -57,6 +57,9 @@ def roll(cluster, bank, releases, after_each=lambda: None):
 @functools.partial(for_later_releases, register=with_binaries)
 def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer(release, level):
     def change_a_key_and_try_to_upgrade():
+        with cluster[1].connect() as sql:  # a sorted run, which is ingested from level 6 on
+            rows = int(sql.query("SELECT count(*) FROM loaded").value)
+            sql.query(f"INSERT INTO loaded SELECT generate_series({rows + 1}, {rows + 2500})")
         for node in cluster.nodes:
             with node.connect() as sql:
                 equal("UPDATE 1", sql.query("UPDATE moving SET id = id + 1").tag)
@@ -70,6 +73,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
             run_script(release, script, cluster[1])
         write_keys(cluster)
         cairn(cluster, 0, "sql", "-c", "CREATE TABLE moving (id int PRIMARY KEY); INSERT INTO moving VALUES (0)")
+        cairn(cluster, 0, "sql", "-c", "CREATE TABLE loaded (id int PRIMARY KEY)")
         for name, rows in ("many", 6000), ("few", 3):  # for a broadcast join
             cairn(cluster, 0, "sql", "-c", f"CREATE TABLE {name} (id int PRIMARY KEY)")
             cairn(cluster, 0, "sql", "-c", f"INSERT INTO {name} SELECT generate_series(1, {rows})")

@@ -80,7 +80,18 @@ static enum status combining_write(struct engine *base, const struct write_batch
 enum status engine_combining_probe(struct engine *base, struct error *error) {
     struct write_batch empty;
     write_batch_init(&empty);
-    return below(base)->ops->write(below(base), &empty, error);
+    return base->is_ingesting ? STATUS_BUSY : below(base)->ops->write(below(base), &empty, error);
+}
+
+static bool combining_prepare_ingest(struct engine *base) {
+    struct error ignored; /* the next write reports it */
+    return below(base)->ops->ingest && hand_down(combining_of(base), &ignored) == STATUS_OK &&
+           below(base)->ops->prepare_ingest(below(base));
+}
+
+static enum status combining_ingest(struct engine *base, struct slice run, size_t *bytes,
+                                    struct error *error) {
+    return below(base)->ops->ingest(below(base), run, bytes, error);
 }
 
 /* ---- flushing ------------------------------------------------------------------------------- */
@@ -245,6 +256,8 @@ static const struct engine_ops combining_ops = {
     .checkpoint = combining_checkpoint,
     .size_estimate = combining_size_estimate,
     .compact = combining_compact,
+    .prepare_ingest = combining_prepare_ingest,
+    .ingest = combining_ingest,
 };
 
 struct engine *engine_combining_new(struct engine *engine_below, size_t capacity) {

@@ -35,6 +35,10 @@ struct engine_ops {
     void (*compact)(struct engine *engine, struct slice start, struct slice end); /* may be NULL */
     /* NULL: no picture (engine_draw.h) */
     enum status (*draw)(struct engine *engine, struct buf *out, struct error *error);
+    /* Both NULL: no ingestion (engine_ingest.h) */
+    bool (*prepare_ingest)(struct engine *engine);
+    enum status (*ingest)(struct engine *engine, struct slice run, size_t *bytes,
+                          struct error *error);
 };
 
 /* Keys handed to seek and seek_for_prev lie inside the bounds; both ends of the bounds are handled
@@ -64,6 +68,7 @@ struct engine_damage {
 struct engine {
     const struct engine_ops *ops;
     struct engine_damage damage; /* zero-filled at first */
+    bool is_ingesting;           /* likewise */
 };
 
 struct engine_iterator {

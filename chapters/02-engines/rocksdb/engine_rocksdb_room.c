@@ -285,6 +285,7 @@ void engine_rocksdb_make_room(struct engine_rocksdb *engine) {
     wake_compaction(engine, &room);
     if (!round_fits(engine, &room)) return;
     if (!is_short(engine, &room)) compact_large_ranges(engine);
+    if (!is_short(engine, &room)) engine_rocksdb_merge_small_tables(engine);
     if (planned || is_short(engine, &room) || has_many_deleted_ranges(engine))
         compact_a_round(engine);
 }

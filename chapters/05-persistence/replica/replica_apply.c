@@ -258,6 +258,7 @@ static bool batch_creates_group(struct replica_set *set) {
 /* Of the turn's batch, what comes next. */
 static enum status write_portion(struct replica_set *set, struct error *error) {
     struct slice all = write_batch_encoded(set->batch);
+    if (set->ingestion.run.len > 0) return STATUS_BUSY;
     if (set->batch->count <= set->options.writes_per_turn ||
         (set->written_bytes == 0 && batch_creates_group(set))) {
         TRY(engine_write(set->options.engine, set->batch, error));
@@ -265,12 +266,13 @@ static enum status write_portion(struct replica_set *set, struct error *error) {
         return STATUS_OK;
     }
     struct slice rest = slice_of(all.data + set->written_bytes, all.len - set->written_bytes);
+    TRY(replica_ingest_next(set, &rest));
     struct write_batch portion;
     write_batch_init(&portion);
     write_batch_append_next(&portion, &rest, set->options.writes_per_turn);
     enum status status = engine_write(set->options.engine, &portion, error);
+    if (status == STATUS_OK) set->written_bytes += portion.bytes.len;
     write_batch_deinit(&portion);
-    if (status == STATUS_OK) set->written_bytes = all.len - rest.len;
     return status;
 }
 
@@ -310,7 +312,7 @@ static bool write_turn_batch(struct replica_set *set) {
         return false;
     }
     write_batch_clear(set->batch);
-    set->written_bytes = 0;
+    set->written_bytes = set->ingestion.ordinary_end = 0;
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "write_batch.h"
 
 /* From extras/, which no lesson teaches. */
+#include "replica_ingest.h"
 #include "replica_lag.h"
 #include "replica_pace.h"
 #include "replica_sleep.h"
@@ -191,6 +192,7 @@ struct replica_set {
     struct urgent_quota urgent;
     struct disk_watch disk;
     struct apply_lag lag;
+    struct apply_ingestion ingestion;
     struct demolition *demolitions; /* of groups that are being destroyed */
     struct write_batch unborn;      /* see replica_set_erase_unborn; not in the engine yet */
     /* Groups whose erasure is in the engine's memory; the flush under way covers the first ones. */

@@ -232,6 +232,8 @@ static enum status walk_on(struct worker *worker, struct sql_job_slice *slice, J
                               kind};
     sql_bulk_use_batches(worker->server, context->txn);
     enum status status = sql_walk_bound(&walk, context->txn, error);
+    if (status == STATUS_OK && !begun)
+        status = sql_sorted_build_estimate(&worker->sorted, slice, error);
     if (status == STATUS_OK && sql_sorted_build_applies(&worker->sorted, slice, kind, job))
         status = sql_sorted_build_run(&worker->sorted, slice, kind, &walk, worker->sample, error);
     else if (status == STATUS_OK)

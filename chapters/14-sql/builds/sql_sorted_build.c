@@ -57,6 +57,16 @@ static bool changes_rows(const struct sql_table *table) {
     return false;
 }
 
+enum status sql_sorted_build_estimate(struct sql_sorted_build *build,
+                                      const struct sql_job_slice *slice, struct sql_error *error) {
+    uint64_t id = slice->table->id;
+    struct sql_catalog_tables analyzed;
+    TRY(sql_catalog_read_analyzed(slice->context->txn, &(struct sql_catalog_ids){&id, 1},
+                                  slice->arena, &analyzed, error));
+    build->estimated_rows = analyzed.count > 0 ? analyzed.items[0]->rows : 0;
+    return STATUS_OK;
+}
+
 bool sql_sorted_build_applies(const struct sql_sorted_build *build,
                               const struct sql_job_slice *slice, const struct sql_job_kind *kind,
                               const JobDescriptor *job) {
@@ -69,7 +79,8 @@ bool sql_sorted_build_applies(const struct sql_sorted_build *build,
         const struct sql_index *index = &slice->table->indexes[i];
         uint64_t least_rows = sizes_of(slice->context)->unsorted_rows;
         if (index->method == SQL_GIN) least_rows = (least_rows + TERMS_A_ROW - 1) / TERMS_A_ROW;
-        if (sql_job_builds(slice, kind, index) && job->rows >= least_rows &&
+        bool is_large = job->rows >= least_rows || build->estimated_rows > (double)least_rows;
+        if (sql_job_builds(slice, kind, index) && is_large &&
             (build->max_rows == 0 || build->max_rows >= least_rows))
             return true;
     }

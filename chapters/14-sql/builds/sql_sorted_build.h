@@ -24,7 +24,14 @@ struct sql_sorted_build {
     enum status (*renew)(void *arg, uint64_t rows);
     void *arg;
     uint64_t max_rows; /* of a run, after one has failed; 0: no limit */
+    double estimated_rows;
 };
+
+/* Before the first slice. If the statistics show a large table, the job sorts from its first row
+ * on, because scattered entries would prevent ingestion (replica_ingest.h). Suspends. */
+enum status sql_sorted_build_estimate(struct sql_sorted_build *build,
+                                      const struct sql_job_slice *slice,
+                                      struct sql_error *error) MUST_CHECK;
 
 /* Whether the next slice of the job should be a run. */
 bool sql_sorted_build_applies(const struct sql_sorted_build *build,

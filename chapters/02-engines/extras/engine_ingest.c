@@ -1,0 +1,39 @@
+/* engine_ingest.c - the part of ingestion that does not depend on the engine. */
+#include "engine_ingest.h"
+
+#include <assert.h>
+
+#include "engine_impl.h"
+
+static bool continues_run(const struct write_op *previous, const struct write_op *op) {
+    return previous->kind == WRITE_PUT && op->kind == WRITE_PUT && previous->key.len > 0 &&
+           slice_compare(previous->key, op->key) < 0 && previous->key.data[0] == op->key.data[0];
+}
+
+struct slice engine_ingest_find_run(struct slice writes) {
+    struct write_op previous = {.kind = WRITE_DELETE}, op;
+    const uint8_t *start = writes.data, *end = writes.data;
+    size_t keys = 0;
+    for (; write_batch_next(&writes, &op); previous = op, end = writes.data, keys++) {
+        if (continues_run(&previous, &op)) continue;
+        if (keys >= ENGINE_INGEST_KEYS_MIN) break;
+        start = end;
+        keys = 0;
+    }
+    return keys >= ENGINE_INGEST_KEYS_MIN ? slice_of(start, (size_t)(end - start)) : writes;
+}
+
+bool engine_ingest_begin(struct engine *engine) {
+    assert(!engine->is_ingesting);
+    engine->is_ingesting = engine->ops->ingest && engine->ops->prepare_ingest(engine);
+    return engine->is_ingesting;
+}
+
+void engine_ingest_end(struct engine *engine) { engine->is_ingesting = false; }
+
+enum status engine_ingest(struct engine *engine, struct slice run, size_t *bytes,
+                          struct error *error) {
+    assert(engine->is_ingesting && run.len > 0);
+    *bytes = 0;
+    return engine->ops->ingest(engine, run, bytes, error);
+}

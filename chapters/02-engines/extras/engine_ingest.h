@@ -1,0 +1,35 @@
+/* engine_ingest.h - adds a sorted run of puts to an engine as one finished table. That saves the
+ * memtable, the flush and most compactions. It is optional, and only RocksDB supports it.
+ *
+ * Ingestion weakens invariant 2 of engine.h: the table is durable at once, so a crash may keep it
+ * and lose earlier writes to other keys. The caller must replay its own log after a crash. The
+ * writes to each single key stay in order.
+ *
+ * It also weakens invariant 3: the run may appear at any moment in a snapshot that was taken during
+ * the ingestion. Earlier snapshots never see it. */
+#ifndef CAIRN_ENGINE_INGEST_H
+#define CAIRN_ENGINE_INGEST_H
+
+#include "engine.h"
+
+/* Fewer keys are not worth a file and its syncs. */
+enum { ENGINE_INGEST_KEYS_MIN = 2048 };
+
+/* Finds the first run in an encoded write batch: at least ENGINE_INGEST_KEYS_MIN puts whose keys
+ * strictly ascend and have the same first byte. If there is none, the result is empty and lies at
+ * the end of `writes`. */
+struct slice engine_ingest_find_run(struct slice writes);
+
+/* On the loop. False if the engine cannot ingest now. Otherwise engine_write returns BUSY until
+ * engine_ingest_end, and the engine must stay open. */
+bool engine_ingest_begin(struct engine *engine) MUST_CHECK;
+void engine_ingest_end(struct engine *engine);
+
+/* Between those two calls, on any thread; blocks. Ingests the run up to the first key in its span
+ * that the engine already has, and sets *bytes to the length of that part. It is 0 if the part is
+ * too short, and after an error (IO, CORRUPT). The caller writes the rest with engine_write, which
+ * also reports whether the engine is still usable. */
+enum status engine_ingest(struct engine *engine, struct slice run, size_t *bytes,
+                          struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,182 @@
+/* engine_rocksdb_ingest.c - ingestion for RocksDB, and merging of the small tables that it adds.
+ *
+ * A run that overlaps no other key can go straight to the lowest level. RocksDB has no reason to
+ * compact it there, but each table takes a file descriptor. So we merge adjacent small tables once
+ * there are many, and stop ingesting while there are too many. */
+#include "engine_ingest.h"
+#include "engine_rocksdb.h"
+
+enum {
+    SMALL_TABLE_BYTES = 4 * 1024 * 1024,
+    SMALL_TABLES_TO_MERGE = 256,
+    SMALL_TABLES_MAX = 512,
+    MERGE_TABLES_MIN = 8,
+    MERGE_AMPLIFICATION_MAX = 4, /* a merge also rewrites what other levels have in its span */
+    BOTTOMMOST_FORCE_OPTIMIZED = 3
+};
+
+/* ---- ingesting ------------------------------------------------------------------------------- */
+
+bool engine_rocksdb_prepare_ingest(struct engine *base) {
+    struct engine_rocksdb *engine = rocksdb_of(base);
+    return engine->small_tables < SMALL_TABLES_MAX && engine_writable(base) == STATUS_OK &&
+           !engine_rocksdb_level0_is_crowded(engine);
+}
+
+/* Shortens the run to its keys below `limit`, or to nothing if they are too few. */
+static void cut_run(struct slice *run, struct slice limit) {
+    struct slice rest = *run;
+    struct write_op op;
+    size_t keys = 0;
+    for (; write_batch_next(&rest, &op) && slice_compare(op.key, limit) < 0; keys++)
+        run->len = (size_t)(rest.data - run->data);
+    if (keys < ENGINE_INGEST_KEYS_MIN) run->len = 0;
+}
+
+static struct engine_iterator *open_span(struct engine *base, struct slice run) {
+    struct engine_iterator_options options = {0};
+    struct write_op op;
+    while (write_batch_next(&run, &op)) {
+        if (options.lower.len == 0) options.lower = op.key;
+        options.upper = op.key;
+    }
+    return engine_iterator_new(base, &options);
+}
+
+static char *staging_path(const struct engine_rocksdb *engine) {
+    return mem_printf("%s/ingest.tmp", engine->dir);
+}
+
+/* These two return RocksDB's error message, or NULL. */
+static char *write_table(const struct engine_rocksdb *engine, struct slice run, const char *path) {
+    rocksdb_envoptions_t *options = rocksdb_envoptions_create();
+    rocksdb_sstfilewriter_t *writer = rocksdb_sstfilewriter_create(options, engine->options);
+    struct write_op op;
+    char *message = NULL;
+    rocksdb_sstfilewriter_open(writer, path, &message);
+    while (message == NULL && write_batch_next(&run, &op))
+        rocksdb_sstfilewriter_put(writer, (const char *)op.key.data, op.key.len,
+                                  (const char *)op.value.data, op.value.len, &message);
+    if (message == NULL) rocksdb_sstfilewriter_finish(writer, &message);
+    rocksdb_sstfilewriter_destroy(writer);
+    rocksdb_envoptions_destroy(options);
+    return message;
+}
+
+static char *add_table(const struct engine_rocksdb *engine, const char *path) {
+    rocksdb_ingestexternalfileoptions_t *options = rocksdb_ingestexternalfileoptions_create();
+    char *message = NULL;
+    rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
+    rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(options, 0);
+    rocksdb_ingest_external_file(engine->db, &path, 1, options, &message);
+    rocksdb_ingestexternalfileoptions_destroy(options);
+    return message;
+}
+
+/* RocksDB moves a file by linking and unlinking it. So a file that a crash has left may share its
+ * contents with a live table, and must be removed, never overwritten. */
+static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, const char *path,
+                               size_t *bytes, struct error *error) {
+    enum status status = env_file_remove(engine->env, path, error);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
+    char *message = write_table(engine, run, path);
+    if (message == NULL) message = add_table(engine, path);
+    if (message == NULL) {
+        engine->small_tables++;
+        *bytes = run.len;
+        return STATUS_OK;
+    }
+    bool overlaps_memtable = strstr(message, "requires flush") != NULL; /* it has deletions there */
+    status = overlaps_memtable ? STATUS_OK : error_set(error, STATUS_IO, "rocksdb: %s", message);
+    rocksdb_free(message);
+    return status;
+}
+
+enum status engine_rocksdb_ingest(struct engine *base, struct slice run, size_t *bytes,
+                                  struct error *error) {
+    struct engine_rocksdb *engine = rocksdb_of(base);
+    struct engine_iterator *existing = open_span(base, run);
+    if (engine_iterator_seek_first(existing)) cut_run(&run, engine_iterator_key(existing));
+    enum status status = engine_iterator_status(existing, error);
+    engine_iterator_free(existing);
+    if (status == STATUS_OK && run.len > 0) {
+        char *path = staging_path(engine);
+        status = ingest_file(engine, run, path, bytes, error);
+        mem_free(path);
+    }
+    return status;
+}
+
+/* If the sync of its manifest fails, RocksDB removes its link to the new table, although the
+ * manifest may already name it. It then accepts no more writes, so our link is still there. RocksDB
+ * compares the table's size and unique ID with the manifest, and would refuse any other file. */
+static bool restore_table(const struct engine_rocksdb *engine, const char *message) {
+    const char *missing = strstr(message, "No such file or directory");
+    if (missing != NULL) missing = strstr(missing, engine->dir);
+    if (missing == NULL) return false;
+    missing += strlen(engine->dir);
+    missing += strspn(missing, "/");
+    int digits = (int)strspn(missing, "0123456789");
+    char *ours = staging_path(engine);
+    char *table = mem_printf("%s/%.*s.sst", engine->dir, digits, missing);
+    bool restored = digits > 0 && !env_file_exists(engine->env, table) &&
+                    env_file_rename(engine->env, ours, table, NULL) == STATUS_OK;
+    mem_free(ours);
+    mem_free(table);
+    return restored;
+}
+
+void engine_rocksdb_recover_ingest(struct engine_rocksdb *engine, char **message) {
+    if (!restore_table(engine, *message)) return;
+    rocksdb_free(*message);
+    *message = NULL;
+    engine->db = rocksdb_open(engine->options, engine->dir, message);
+}
+
+/* ---- merging --------------------------------------------------------------------------------- */
+
+static bool is_small(const rocksdb_livefiles_t *tables, int i) {
+    return rocksdb_livefiles_size(tables, i) < SMALL_TABLE_BYTES;
+}
+
+static void count_small_tables(struct engine_rocksdb *engine) {
+    const rocksdb_livefiles_t *tables = rocksdb_livefiles(engine->db);
+    unsigned count = 0;
+    for (int i = 0; i < rocksdb_livefiles_count(tables); i++)
+        count += is_small(tables, i);
+    rocksdb_livefiles_destroy(tables);
+    engine->small_tables = count;
+}
+
+/* Merges the small tables that follow each other from `first` on, if that is worth it. Returns the
+ * next table to consider. The list is ordered by level, and below level 0 by key. */
+static int merge_from(struct engine_rocksdb *engine, const rocksdb_livefiles_t *tables, int first) {
+    int level = rocksdb_livefiles_level(tables, first), end = first;
+    uint64_t bytes = 0;
+    while (end < rocksdb_livefiles_count(tables) && is_small(tables, end) &&
+           rocksdb_livefiles_level(tables, end) == level && bytes < engine->table_size.max_bytes)
+        bytes += rocksdb_livefiles_size(tables, end++);
+    if (level == 0 || end - first < MERGE_TABLES_MIN) return first + 1;
+    size_t low_len, high_len;
+    const char *low = rocksdb_livefiles_smallestkey(tables, first, &low_len);
+    const char *high = rocksdb_livefiles_largestkey(tables, end - 1, &high_len);
+    if (engine_size_estimate(&engine->base, slice_of(low, low_len), slice_of(high, high_len)) >
+        MERGE_AMPLIFICATION_MAX * bytes)
+        return end;
+    rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
+    rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+    rocksdb_compactoptions_set_bottommost_level_compaction(options, BOTTOMMOST_FORCE_OPTIMIZED);
+    rocksdb_compact_range_opt(engine->db, options, low, low_len, high, high_len);
+    rocksdb_compactoptions_destroy(options);
+    return end;
+}
+
+void engine_rocksdb_merge_small_tables(struct engine_rocksdb *engine) {
+    count_small_tables(engine);
+    if (engine->small_tables < SMALL_TABLES_TO_MERGE) return;
+    const rocksdb_livefiles_t *tables = rocksdb_livefiles(engine->db);
+    for (int i = 0; i < rocksdb_livefiles_count(tables);)
+        i = merge_from(engine, tables, i);
+    rocksdb_livefiles_destroy(tables);
+    count_small_tables(engine);
+}

@@ -1,0 +1,38 @@
+/* replica_ingest.h - applies the sorted runs of a large batch by ingestion (engine_ingest.h).
+ *
+ * Each replica decides for itself: the log is the same either way. A worker ingests the run while
+ * the rest of the batch waits, so writes reach the engine in log order. Whatever it leaves, also
+ * after an error, is written in the ordinary way.
+ *
+ * A run is durable before the applied index is. After a crash, the engine may therefore hold keys
+ * of committed entries above that index. Replay reaches the same state, provided that the state
+ * machine's writes depend on the entry alone, as those of the store do.
+ *
+ * On the loop. */
+#ifndef CAIRN_REPLICA_INGEST_H
+#define CAIRN_REPLICA_INGEST_H
+
+#include "buf.h"
+#include "env.h"
+#include "metrics.h"
+
+struct replica_set;
+
+struct apply_ingestion {
+    struct counter *ingested_bytes; /* NULL: ingestion is disabled */
+    size_t ordinary_end;            /* the batch has nothing more to ingest below this offset */
+    struct buf run;                 /* the worker's copy; empty unless it is at work */
+    struct env_work work;
+    size_t taken_bytes;
+    enum status status;
+    struct error error;
+};
+
+/* Takes effect from feature level 6. The lanes must be idle when the set is freed. */
+void replica_ingest_enable(struct replica_set *set);
+
+/* `rest` is the unwritten part of the turn's batch. BUSY: a worker is ingesting its beginning, and
+ * will advance set->written_bytes. OK: `rest` now ends before the next run. */
+enum status replica_ingest_next(struct replica_set *set, struct slice *rest) MUST_CHECK;
+
+#endif

@@ -1,0 +1,150 @@
+/* test_rocksdb_ingest.c - which writes are ingested, and their order among the others. */
+#include "engine_ingest.h"
+
+#include <stdio.h>
+
+#include "engine_combining.h"
+#include "engine_fixture.h"
+#include "env_uv.h"
+
+enum { RUN = ENGINE_INGEST_KEYS_MIN, PUT_BYTES = 14 };
+
+static const char *key_of(char space, unsigned number) {
+    static char key[16];
+    (void)snprintf(key, sizeof(key), "%c%07u", space, number);
+    return key;
+}
+
+static void add_puts(struct write_batch *batch, char space, unsigned first, unsigned count) {
+    for (unsigned i = first; i < first + count; i++)
+        write_batch_put(batch, text(key_of(space, i)), text("run"));
+}
+
+static struct engine *combine(struct engine *below) { return engine_combining_new(below, 0); }
+
+static void setup_combining(struct fixture *f, const char *kind) {
+    setup_with(f, kind, false);
+    f->decorate = combine;
+    reopen(f);
+}
+
+/* Returns how many of the keys the engine took. */
+static size_t ingest(struct fixture *f, unsigned first, unsigned count) {
+    size_t bytes;
+    add_puts(&f->batch, 'k', first, count);
+    assert_true(engine_ingest_begin(f->engine));
+    assert_status(STATUS_BUSY, engine_write(f->engine, &f->batch, &f->error));
+    assert_ok(engine_ingest(f->engine, write_batch_encoded(&f->batch), &bytes, &f->error),
+              &f->error);
+    engine_ingest_end(f->engine);
+    write_batch_clear(&f->batch);
+    return bytes / PUT_BYTES;
+}
+
+static size_t count_ingested(struct fixture *f, const struct engine_snapshot *snapshot) {
+    struct engine_iterator *it =
+        engine_iterator_new(f->engine, &(struct engine_iterator_options){.snapshot = snapshot});
+    size_t count = 0;
+    for (bool valid = engine_iterator_seek_first(it); valid; valid = engine_iterator_next(it))
+        count += slice_equal(engine_iterator_value(it), text("run"));
+    assert_ok(engine_iterator_status(it, &f->error), &f->error);
+    engine_iterator_free(it);
+    return count;
+}
+
+TEST("8", 0, a_run_ends_at_a_deletion_a_repeated_key_or_another_first_byte) {
+    struct write_batch batch;
+    write_batch_init(&batch);
+    add_puts(&batch, 'a', 0, RUN - 1);
+    add_puts(&batch, 'b', 0, RUN - 1);
+    add_puts(&batch, 'b', RUN - 2, RUN - 1);
+    write_batch_delete(&batch, text(key_of('b', 2 * RUN)));
+    size_t before_bytes = batch.bytes.len;
+    struct slice none = engine_ingest_find_run(write_batch_encoded(&batch));
+    assert_int_equal(0, none.len);
+    assert_ptr_equal(batch.bytes.data + before_bytes, none.data);
+    add_puts(&batch, 'b', 3 * RUN, RUN);
+    add_puts(&batch, 'c', 0, RUN);
+    struct slice run = engine_ingest_find_run(write_batch_encoded(&batch));
+    assert_ptr_equal(batch.bytes.data + before_bytes, run.data);
+    assert_int_equal(RUN, run.len / PUT_BYTES);
+    write_batch_deinit(&batch);
+}
+
+TEST("8", 0, only_rocksdb_ingests_and_only_with_free_disk_space) {
+    const char *kinds[] = {"mem", "lsm", "btree", "rocksdb"};
+    for (int i = 0; i < 4; i++) {
+        struct fixture f;
+        setup_combining(&f, kinds[i]);
+        if (i == 3) f.options.write_buffer_bytes = (size_t)1 << 50; /* the reserve follows it */
+        reopen(&f);
+        assert_false(engine_ingest_begin(f.engine));
+        put(&f, "writes", "continue");
+        teardown(&f);
+    }
+}
+
+TEST("8", 0, an_ingested_run_is_durable_and_hidden_from_earlier_snapshots) {
+    struct fixture f;
+    setup_combining(&f, "rocksdb");
+    struct engine_snapshot *before = engine_snapshot_new(f.engine);
+    assert_int_equal(RUN, ingest(&f, 0, RUN));
+    assert_int_equal(0, count_ingested(&f, before));
+    assert_int_equal(RUN, count_ingested(&f, NULL));
+    assert_ok(engine_persisted_get(f.engine, text(key_of('k', 7)), &f.value, &f.error), &f.error);
+    engine_snapshot_release(f.engine, before);
+    teardown(&f);
+}
+
+TEST("8", 0, ingestion_stops_at_an_existing_key_even_if_its_write_is_pending) {
+    struct fixture f;
+    setup_combining(&f, "rocksdb");
+    put(&f, key_of('k', RUN + 5), "old");
+    assert_int_equal(0, ingest(&f, 6, 2 * RUN));
+    assert_int_equal(RUN + 5, ingest(&f, 0, 2 * RUN));
+    assert_int_equal(RUN + 5, count_ingested(&f, NULL));
+    teardown(&f);
+}
+
+TEST("8", 0, a_run_is_ordered_after_earlier_deletions_and_before_later_writes) {
+    struct fixture f;
+    setup_combining(&f, "rocksdb");
+    write_batch_delete_range(&f.batch, text("k"), text("l"));
+    commit(&f);
+    assert_int_equal(0, ingest(&f, 0, RUN));
+    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    assert_int_equal(RUN, ingest(&f, 0, RUN));
+    put(&f, key_of('k', 1), "new");
+    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    engine_compact(f.engine, text("k"), text("l"));
+    assert_int_equal(RUN - 1, count_ingested(&f, NULL));
+    teardown(&f);
+}
+
+static void count_table(void *count, const char *name) {
+    *(unsigned *)count += strstr(name, ".sst") != NULL;
+}
+
+static void on_flushed(void *arg, enum status status, const struct error *error) {
+    (void)arg;
+    assert_ok(status, error);
+}
+
+TEST("8", 0, ingestion_pauses_at_512_small_tables_until_a_flush_has_merged_them) {
+    struct fixture f;
+    struct engine_flush_op flush = {.done = on_flushed};
+    unsigned tables = 0;
+    setup_combining(&f, "rocksdb");
+    for (unsigned i = 0; i < 512; i++)
+        assert_int_equal(RUN, ingest(&f, i * RUN, RUN));
+    assert_false(engine_ingest_begin(f.engine));
+    engine_flush_start(f.engine, &flush);
+    env_uv_settle(f.env);
+    assert_int_equal(RUN, ingest(&f, 512 * RUN, RUN));
+    reopen(&f);
+    reopen(&f); /* obsolete files are deleted in the background, at the latest after an open */
+    assert_ok(env_dir_list(f.env, f.dir, count_table, &tables, &f.error), &f.error);
+    assert_in_range(tables, 1, 8);
+    assert_int_equal(513, count_ingested(&f, NULL) / RUN);
+    teardown(&f);
+}

@@ -1,0 +1,168 @@
+"""Sorted runs that RocksDB ingests: crashes and disk errors at each step, and everything that reads the rows later."""
+import contextlib
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+from cairntest import pgwire
+from cairntest.check import equal, fails, say, skip, slow, within
+from cairntest.processes import ENGINE, Cluster, temporary_directory, until
+from test_bad_input import Ballast, disk_full
+from test_basic import metric
+from test_disk_faults import faulty_cluster, inject, is_hit, run
+from test_feed import brief, run_feed
+
+ROWS = 5000  # one log entry
+INGESTED = "cairn_raft_ingested_bytes_total"
+STEPS = ["open */ingest.tmp", "write */ingest.tmp", "sync */ingest.tmp", "sync *.sst", "sync */engine",
+         "write */MANIFEST*", "sync */MANIFEST*"]
+
+
+def insert(node, number):
+    run(node, f"INSERT INTO t SELECT g, md5(g::text) FROM generate_series({number * ROWS + 1}, {(number + 1) * ROWS}) g")
+
+
+def expect_rows(node, inserts):
+    count = inserts * ROWS
+    equal(f"{count} {count}", run(node, "SELECT count(*) || ' ' || max(id) FROM t WHERE v = md5(id::text)").value)
+
+
+def succeeds(cluster, *words):
+    status, text = cluster.cairn(*words)
+    equal(0, status, text)
+    return text
+
+
+@contextlib.contextmanager
+def ingesting(node):
+    if ENGINE or os.environ.get("CLUSTER_STIR"):
+        skip("it needs RocksDB and large ranges")
+    before = metric(node, INGESTED)
+    yield
+    until(f"node {node.number} ingests", lambda: metric(node, INGESTED) > before)
+
+
+def crash_during_ingestion(fault):
+    """A single node, so that no other replica can hide a loss. The interrupted INSERT is already in its log."""
+    say(fault)
+    with ThreadPoolExecutor(1) as pool, faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        with ingesting(node):
+            insert(node, 0)
+        inject(node, fault)
+        statement = pool.submit(insert, node, 1)
+        until("the fault is hit", lambda: is_hit(node))
+        if fault.startswith("fail"):
+            statement.result()
+            within(node.log_text(), "ingestion failed")
+        cluster.kill_all()
+        node.start().await_serving()
+        with ingesting(node):
+            insert(node, 2)
+        expect_rows(node, 3)
+        succeeds(cluster, "check")
+
+
+@slow
+def a_kill_at_any_step_of_an_ingestion_loses_nothing():
+    for step in STEPS:
+        crash_during_ingestion(f"hang {step}")
+
+
+@slow
+def a_disk_error_at_any_step_of_an_ingestion_loses_nothing():
+    for step in STEPS:
+        crash_during_ingestion(f"fail {step}")
+
+
+@slow
+def a_table_survives_a_fault_while_it_is_added_to_the_manifest():
+    """The first write to the manifest only reserves a file number. This is the second."""
+    for fault in "hang write", "hang sync", "fail write", "fail sync":
+        say(fault)
+        with ThreadPoolExecutor(1) as pool, faulty_cluster(nodes=1) as cluster:
+            node = cluster[1]
+            inject(node, "hang sync *.sst")
+            pool.submit(insert, node, 0)
+            until("the table is linked", lambda: is_hit(node))
+            os.rmdir(f"{node.data}.hit")
+            os.symlink(f"{fault} */MANIFEST*", f"{node.data}.next")
+            os.replace(f"{node.data}.next", f"{node.data}.fault")
+            until("the fault is hit", lambda: is_hit(node))
+            if fault.startswith("fail"):
+                node.await_end()
+            cluster.kill_all()
+            node.start().await_serving()
+            with ingesting(node):
+                insert(node, 1)
+            node.kill()
+            expect_rows(node.start().await_serving(), 2)
+
+
+@slow
+def a_leftover_link_to_an_ingested_table_is_not_overwritten():
+    """What a crash leaves between RocksDB's link and its unlink."""
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        insert(node, 0)
+        table, = (entry.path for entry in os.scandir(f"{node.data}/engine") if entry.name.endswith(".sst"))
+        os.link(table, f"{node.data}/engine/ingest.tmp")
+        with ingesting(node):
+            insert(node, 1)
+        node.kill()
+        expect_rows(node.start().await_serving(), 2)
+
+
+@slow
+def ingested_rows_reach_splits_snapshots_feeds_and_backups():
+    backups = temporary_directory()
+    with Cluster(flags=["--placed-by-hand"]) as cluster, Cluster(nodes=1) as restored:
+        node = cluster[1]
+        run(node, "CREATE TABLE t (id int PRIMARY KEY, v text)")
+        run_feed(cluster, "t", "--name=f")
+        with ingesting(node):
+            insert(node, 0)
+        succeeds(cluster, "backup", f"--to={backups}")
+        succeeds(cluster, "range", "split", f"/101/1/{ROWS + ROWS // 2}")
+        with ingesting(node):
+            insert(node, 1)  # commits in two ranges
+        cluster.kill_all()  # the ingested tables are durable, and the split is only in the log
+        cluster.start()
+        fails("23505", lambda: insert(node, 1))
+        cluster.add()
+        succeeds(cluster, "range", "move", cluster.ranges()[-1]["range"], "3", "4")
+        insert(node, 2)
+        equal(list(range(1, 3 * ROWS + 1)), sorted(row["id"] for row in brief(run_feed(cluster, "--name=f"))))
+        run(node, "ANALYZE t")
+        fails("23505", lambda: run(node, f"CREATE UNIQUE INDEX ON t (least(id, {3 * ROWS - 1}))"))
+        with ingesting(node):
+            run(node, "CREATE UNIQUE INDEX ON t (v)")
+        succeeds(cluster, "backup", f"--to={backups}")
+        succeeds(restored, "restore", f"--from={backups}")
+        for each in cluster, restored:
+            expect_rows(each[1], 3)
+            within(succeeds(each, "check"), "no differences found")
+
+
+@slow
+def a_replica_whose_disk_fills_during_a_load_catches_up():
+    def load(cluster, disks):
+        def inserted(number):
+            try:
+                insert(cluster[1], number)
+            except pgwire.PgError as error:
+                equal("53100", error.sqlstate)  # node 3 may still be the leader
+                return False
+            return True
+
+        run(cluster[1], "CREATE TABLE t (id int PRIMARY KEY, v text)")
+        with ingesting(cluster[3]):
+            insert(cluster[1], 0)
+        ballast = Ballast(disks[2])
+        ballast.top_up()
+        for number in range(1, 4):
+            until("the rows are inserted", lambda: inserted(number))
+        ballast.drop()
+        cluster.await_converged()
+        expect_rows(cluster[3], 4)
+        within(succeeds(cluster, "check"), "no differences found")
+    disk_full((None, None, 300), load)
