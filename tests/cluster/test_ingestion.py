@@ -1,6 +1,7 @@
 """Sorted runs that RocksDB ingests: crashes and disk errors at each step, and everything that reads the rows later."""
 import contextlib
 import os
+import resource
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
@@ -18,7 +19,8 @@ STEPS = ["open */ingest.tmp", "write */ingest.tmp", "sync */ingest.tmp", "sync *
 
 
 def insert(node, number):
-    run(node, f"INSERT INTO t SELECT g, md5(g::text) FROM generate_series({number * ROWS + 1}, {(number + 1) * ROWS}) g")
+    before = number * ROWS
+    run(node, f"INSERT INTO t SELECT g, md5(g::text) FROM generate_series({before + 1}, {before + ROWS}) g")
 
 
 def expect_rows(node, inserts):
@@ -110,6 +112,45 @@ def a_leftover_link_to_an_ingested_table_is_not_overwritten():
             insert(node, 1)
         node.kill()
         expect_rows(node.start().await_serving(), 2)
+
+
+@slow
+def a_staged_table_does_not_replace_another_that_is_missing():
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        for number in range(2):
+            insert(node, number)
+        node.kill()
+        first, second = sorted(entry.path for entry in os.scandir(f"{node.data}/engine") if entry.name.endswith(".sst"))
+        os.link(second, f"{node.data}/engine/ingest.tmp")
+        os.remove(first)
+        equal(1, node.start().await_end())
+        within(node.log_tail(1), "No such file", first.removesuffix(".sst"))
+        assert not os.path.exists(first)
+
+
+@slow
+def ingestion_pauses_on_a_slow_disk():
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        inject(node, "crawl sync */engine/*")
+        with ingesting(node):
+            insert(node, 0)
+        ingested = metric(node, INGESTED)
+        insert(node, 1)
+        equal(ingested, metric(node, INGESTED))
+        expect_rows(node, 2)
+
+
+@slow
+def a_node_that_may_open_few_files_does_not_ingest():
+    cluster = Cluster(nodes=1)
+    node = cluster[1].start(preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024)))
+    with cluster:
+        run(node, "CREATE TABLE t (id int PRIMARY KEY, v text)")
+        insert(node, 0)
+        equal(0, metric(node, INGESTED))
+        expect_rows(node, 1)
 
 
 @slow

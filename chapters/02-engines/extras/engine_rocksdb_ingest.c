@@ -5,11 +5,13 @@
  * there are many, and stop ingesting while there are too many. */
 #include "engine_ingest.h"
 #include "engine_rocksdb.h"
+#include "env_uv.h"
 
 enum {
     SMALL_TABLE_BYTES = 4 * 1024 * 1024,
     SMALL_TABLES_TO_MERGE = 256,
     SMALL_TABLES_MAX = 512,
+    DESCRIPTORS_MIN = 4096, /* with a lower limit, the connections need them all */
     MERGE_TABLES_MIN = 8,
     MERGE_AMPLIFICATION_MAX = 4, /* a merge also rewrites what other levels have in its span */
     BOTTOMMOST_FORCE_OPTIMIZED = 3
@@ -19,8 +21,9 @@ enum {
 
 bool engine_rocksdb_prepare_ingest(struct engine *base) {
     struct engine_rocksdb *engine = rocksdb_of(base);
-    return engine->small_tables < SMALL_TABLES_MAX && engine_writable(base) == STATUS_OK &&
-           !engine_rocksdb_level0_is_crowded(engine);
+    if (env_uv_descriptor_limit() < DESCRIPTORS_MIN) return false;
+    return !engine->ingest_awaits_flush && engine->small_tables < SMALL_TABLES_MAX &&
+           engine_writable(base) == STATUS_OK && !engine_rocksdb_level0_is_crowded(engine);
 }
 
 /* Shortens the run to its keys below `limit`, or to nothing if they are too few. */
@@ -86,7 +89,8 @@ static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, 
         *bytes = run.len;
         return STATUS_OK;
     }
-    bool overlaps_memtable = strstr(message, "requires flush") != NULL; /* it has deletions there */
+    bool overlaps_memtable = strstr(message, "requires flush") != NULL;
+    engine->ingest_awaits_flush = overlaps_memtable;
     status = overlaps_memtable ? STATUS_OK : error_set(error, STATUS_IO, "rocksdb: %s", message);
     rocksdb_free(message);
     return status;
@@ -105,32 +109,6 @@ enum status engine_rocksdb_ingest(struct engine *base, struct slice run, size_t 
         mem_free(path);
     }
     return status;
-}
-
-/* If the sync of its manifest fails, RocksDB removes its link to the new table, although the
- * manifest may already name it. It then accepts no more writes, so our link is still there. RocksDB
- * compares the table's size and unique ID with the manifest, and would refuse any other file. */
-static bool restore_table(const struct engine_rocksdb *engine, const char *message) {
-    const char *missing = strstr(message, "No such file or directory");
-    if (missing != NULL) missing = strstr(missing, engine->dir);
-    if (missing == NULL) return false;
-    missing += strlen(engine->dir);
-    missing += strspn(missing, "/");
-    int digits = (int)strspn(missing, "0123456789");
-    char *ours = staging_path(engine);
-    char *table = mem_printf("%s/%.*s.sst", engine->dir, digits, missing);
-    bool restored = digits > 0 && !env_file_exists(engine->env, table) &&
-                    env_file_rename(engine->env, ours, table, NULL) == STATUS_OK;
-    mem_free(ours);
-    mem_free(table);
-    return restored;
-}
-
-void engine_rocksdb_recover_ingest(struct engine_rocksdb *engine, char **message) {
-    if (!restore_table(engine, *message)) return;
-    rocksdb_free(*message);
-    *message = NULL;
-    engine->db = rocksdb_open(engine->options, engine->dir, message);
 }
 
 /* ---- merging --------------------------------------------------------------------------------- */
@@ -172,11 +150,49 @@ static int merge_from(struct engine_rocksdb *engine, const rocksdb_livefiles_t *
 }
 
 void engine_rocksdb_merge_small_tables(struct engine_rocksdb *engine) {
+    engine->ingest_awaits_flush = false;
     count_small_tables(engine);
     if (engine->small_tables < SMALL_TABLES_TO_MERGE) return;
     const rocksdb_livefiles_t *tables = rocksdb_livefiles(engine->db);
     for (int i = 0; i < rocksdb_livefiles_count(tables);)
         i = merge_from(engine, tables, i);
     rocksdb_livefiles_destroy(tables);
+    count_small_tables(engine);
+}
+
+/* ---- opening --------------------------------------------------------------------------------- */
+
+/* The path of the table that RocksDB's message reports as missing, or NULL. */
+static char *missing_table(const struct engine_rocksdb *engine, const char *message) {
+    const char *name = strstr(message, "No such file or directory");
+    if (name != NULL) name = strstr(name, engine->dir);
+    if (name == NULL) return NULL;
+    name += strlen(engine->dir);
+    name += strspn(name, "/");
+    int digits = (int)strspn(name, "0123456789");
+    return digits > 0 ? mem_printf("%s/%.*s.sst", engine->dir, digits, name) : NULL;
+}
+
+/* If the sync of its manifest fails, RocksDB removes its link to the new table, although the
+ * manifest may already name it. It then accepts no more writes, so our link is still there. RocksDB
+ * compares the table's size and unique ID with the manifest, and refuses any other file. */
+static void open_with_staged_table(struct engine_rocksdb *engine, const char *table) {
+    char *staged = staging_path(engine), *message = NULL;
+    if (!env_file_exists(engine->env, table) &&
+        env_file_rename(engine->env, staged, table, NULL) == STATUS_OK)
+        engine->db = rocksdb_open(engine->options, engine->dir, &message);
+    if (message != NULL && env_file_rename(engine->env, table, staged, NULL) != STATUS_OK)
+        log_warn(env_log(engine->env), "engine", "cannot rename %s back to %s", table, staged);
+    rocksdb_free(message);
+    mem_free(staged);
+}
+
+void engine_rocksdb_recover_ingest(struct engine_rocksdb *engine, char **message) {
+    char *table = *message != NULL ? missing_table(engine, *message) : NULL;
+    if (table != NULL) open_with_staged_table(engine, table);
+    mem_free(table);
+    if (engine->db == NULL) return;
+    rocksdb_free(*message);
+    *message = NULL;
     count_small_tables(engine);
 }

@@ -522,7 +522,7 @@ static enum status db_open(struct env *env, const struct engine_options *options
         rocksdb_options_set_compression(engine->options, rocksdb_no_compression);
         engine->db = rocksdb_open(engine->options, options->dir, &message);
     }
-    if (message != NULL) engine_rocksdb_recover_ingest(engine, &message);
+    engine_rocksdb_recover_ingest(engine, &message);
     if (status == STATUS_OK) status = take_error(message, error);
     if (status != STATUS_OK) {
         engine->db = NULL;

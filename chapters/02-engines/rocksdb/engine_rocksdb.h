@@ -64,9 +64,10 @@ struct engine_rocksdb {
     uint64_t failures;      /* of RocksDB's own work, when it was last woken */
     struct garbage garbage;
     struct table_size table_size;
-    atomic_uint small_tables; /* counted after each flush, plus those ingested since */
-    size_t flushes;           /* under way */
-    bool closed;              /* freed when the last of them has ended */
+    atomic_uint small_tables;        /* counted after each flush, plus those ingested since */
+    atomic_bool ingest_awaits_flush; /* a run has overlapped deletions in the memtable */
+    size_t flushes;                  /* under way */
+    bool closed;                     /* freed when the last of them has ended */
 };
 
 /* State of engine_rocksdb_guard.c. */
@@ -121,8 +122,8 @@ void engine_rocksdb_grow_tables(struct engine_rocksdb *engine);
 bool engine_rocksdb_prepare_ingest(struct engine *base);
 enum status engine_rocksdb_ingest(struct engine *base, struct slice run, size_t *bytes,
                                   struct error *error) MUST_CHECK;
-/* After rocksdb_open has failed with *message. If an ingestion was the cause, repairs the store and
- * opens it again, which replaces the message. */
+/* After rocksdb_open. If that failed because of an ingestion, repairs and opens the store, and
+ * clears *message. */
 void engine_rocksdb_recover_ingest(struct engine_rocksdb *engine, char **message);
 /* After a flush, on its thread. */
 void engine_rocksdb_merge_small_tables(struct engine_rocksdb *engine);

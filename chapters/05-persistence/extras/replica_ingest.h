@@ -23,6 +23,7 @@ struct apply_ingestion {
     size_t ordinary_end;            /* the batch has nothing more to ingest below this offset */
     struct buf run;                 /* the worker's copy; empty unless it is at work */
     struct env_work work;
+    uint64_t started_ns, excess_ns, paused_until_ns; /* see pause_if_slow */
     size_t taken_bytes;
     enum status status;
     struct error error;

@@ -52,6 +52,17 @@ static size_t count_ingested(struct fixture *f, const struct engine_snapshot *sn
     return count;
 }
 
+static void on_flushed(void *arg, enum status status, const struct error *error) {
+    (void)arg;
+    assert_ok(status, error);
+}
+
+static void flush(struct fixture *f) {
+    struct engine_flush_op op = {.done = on_flushed};
+    engine_flush_start(f->engine, &op);
+    env_uv_settle(f->env);
+}
+
 TEST("8", 0, a_run_ends_at_a_deletion_a_repeated_key_or_another_first_byte) {
     struct write_batch batch;
     write_batch_init(&batch);
@@ -112,10 +123,11 @@ TEST("8", 0, a_run_is_ordered_after_earlier_deletions_and_before_later_writes) {
     write_batch_delete_range(&f.batch, text("k"), text("l"));
     commit(&f);
     assert_int_equal(0, ingest(&f, 0, RUN));
-    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    assert_false(engine_ingest_begin(f.engine));
+    flush(&f);
     assert_int_equal(RUN, ingest(&f, 0, RUN));
     put(&f, key_of('k', 1), "new");
-    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    flush(&f);
     engine_compact(f.engine, text("k"), text("l"));
     assert_int_equal(RUN - 1, count_ingested(&f, NULL));
     teardown(&f);
@@ -125,21 +137,16 @@ static void count_table(void *count, const char *name) {
     *(unsigned *)count += strstr(name, ".sst") != NULL;
 }
 
-static void on_flushed(void *arg, enum status status, const struct error *error) {
-    (void)arg;
-    assert_ok(status, error);
-}
-
 TEST("8", 0, ingestion_pauses_at_512_small_tables_until_a_flush_has_merged_them) {
     struct fixture f;
-    struct engine_flush_op flush = {.done = on_flushed};
     unsigned tables = 0;
     setup_combining(&f, "rocksdb");
     for (unsigned i = 0; i < 512; i++)
         assert_int_equal(RUN, ingest(&f, i * RUN, RUN));
     assert_false(engine_ingest_begin(f.engine));
-    engine_flush_start(f.engine, &flush);
-    env_uv_settle(f.env);
+    reopen(&f);
+    assert_false(engine_ingest_begin(f.engine));
+    flush(&f);
     assert_int_equal(RUN, ingest(&f, 512 * RUN, RUN));
     reopen(&f);
     reopen(&f); /* obsolete files are deleted in the background, at the latest after an open */
