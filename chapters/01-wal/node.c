@@ -93,7 +93,7 @@ static enum status scan(void *arg, struct slice start, struct slice end,
 static enum status save(void *arg, struct error *error) {
     struct node *node = arg;
     if (node->kind != STORE_DURABLE)
-        return error_set(error, STATUS_UNSUPPORTED, "a store in memory has nowhere to put it");
+        return error_set(error, STATUS_UNSUPPORTED, "an in-memory store has no data directory");
     return kvstore_snapshot(node->store, error);
 }
 
@@ -198,7 +198,7 @@ static enum status crash(void *arg, const struct slice *words, struct error *err
     if (slice_equal(words[1], SLICE_LITERAL("power")))
         return die_and_start(arg, LOSE_ALL_UNSYNCED, error);
     if (slice_equal(words[1], SLICE_LITERAL("torn"))) return die_and_start(arg, LOSE_SOME, error);
-    return error_set(error, STATUS_INVALID, "crash how? kill, power or torn");
+    return error_set(error, STATUS_INVALID, "expected kill, power or torn");
 }
 
 static enum status set_fault(void *arg, const struct slice *words, struct error *error) {
@@ -211,7 +211,7 @@ static enum status set_fault(void *arg, const struct slice *words, struct error 
     else if (slice_equal(words[1], SLICE_LITERAL("fail")))
         env_fault_arm(node->env, FAULT_SYNC_ERROR, now);
     else if (!slice_equal(words[1], SLICE_LITERAL("none")))
-        return error_set(error, STATUS_INVALID, "which fault? lie, fail or none");
+        return error_set(error, STATUS_INVALID, "expected lie, fail or none");
     puts("OK");
     return STATUS_OK;
 }
@@ -233,7 +233,7 @@ static const struct prompt_command commands[] = {
 
 static int usage(FILE *out, int exit_status) {
     fputs("usage: node [--data=DIR] [--memory | --naive] [--faulty-disk]\n"
-          "  --data=DIR     where the store lives; " DATA_DEFAULT " if not given\n"
+          "  --data=DIR     the data directory; " DATA_DEFAULT " if not given\n"
           "  --memory       the memtable alone: nothing is written anywhere\n"
           "  --naive        the memtable, and a text file that is synced after each line\n"
           "  --faulty-disk  a disk whose power can be cut: see crash and fault in help\n",

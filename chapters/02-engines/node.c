@@ -313,7 +313,7 @@ static enum status crash(void *arg, const struct slice *words, struct error *err
     if (slice_equal(words[1], SLICE_LITERAL("power")))
         return die_and_start(arg, LOSE_ALL_UNSYNCED, error);
     if (slice_equal(words[1], SLICE_LITERAL("torn"))) return die_and_start(arg, LOSE_SOME, error);
-    return error_set(error, STATUS_INVALID, "crash how? kill, power or torn");
+    return error_set(error, STATUS_INVALID, "expected kill, power or torn");
 }
 
 static const struct prompt_command commands[] = {
@@ -444,7 +444,7 @@ struct flags {
 static int usage(FILE *out, int exit_status) {
     fprintf(out,
             "usage: node [--data=DIR] [--engine=KIND] [OPTION...]   kinds: %s\n"
-            "  --data=DIR            where the store lives; " DATA_DEFAULT " if not given\n"
+            "  --data=DIR            the data directory; " DATA_DEFAULT " if not given\n"
             "  --engine=KIND         the storage engine; " ENGINE_DEFAULT " if not given\n"
             "  --write-buffer=BYTES  lsm, btree, rocksdb: memory to fill before a flush\n"
             "  --log-segment=BYTES   mem, lsm, btree: the size of a log segment\n"

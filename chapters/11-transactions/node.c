@@ -417,7 +417,7 @@ static void on_line(void *arg, struct slice *words, size_t count) {
     if (!is_command) {
         run_words(console, words, count);
     } else if (!session) {
-        printf("no room for this name: there are %d sessions at most, with names of %zu letters\n",
+        printf("limit exceeded: there are %d sessions at most, with names of %zu letters\n",
                MAX_SESSIONS, sizeof console->sessions[0].name - 1);
         next_line(console);
     } else if (session->busy) {

@@ -19,7 +19,7 @@ static int usage(FILE *out, int exit_status) {
 }
 
 static void print_help(void) {
-    puts("Values come first, then what is done with them:\n"
+    puts("Operands come first, then the operator:\n"
          "  1.10 2 *        'slate' upper      2 10 power      '12' int4 3 +\n"
          "  null 1 +        2.5 numeric(8,2)   'a' 'b' ||      'it''s' length\n"
          "key WORDS         computes, and shows each value as a column of a key; desc WORDS: "
@@ -27,7 +27,7 @@ static void print_help(void) {
          "eval [WORDS]      shows a sample batch, and an expression's value for each row\n"
          "where WORDS       filters that batch: where kilos 10 > pieces isnull or\n"
          "naive WORDS       the same with a wrong evaluator\n"
-         "functions NAME    what can be called; a pattern of LIKE: functions %pad, functions %\n"
+         "functions NAME    list functions by a LIKE pattern: functions %pad, functions %\n"
          "help              quit");
 }
 

@@ -17,12 +17,12 @@ static int usage(FILE *out, int exit_status) {
 }
 
 static void print_help(void) {
-    puts("tokens STATEMENT    what the lexer cuts it into\n"
-         "tree STATEMENT      what the parser makes of them\n"
-         "bound STATEMENT     with columns found, types settled and casts put in\n"
+    puts("tokens STATEMENT    the lexer's tokens\n"
+         "tree STATEMENT      the parser's tree\n"
+         "bound STATEMENT     the tree with resolved columns, types and casts\n"
          "plan STATEMENT      how it would be run\n"
          "STATEMENT           all four; create table adds a table as well\n"
-         "tables              what there is to ask about\n"
+         "tables              list the tables\n"
          "help                quit");
 }
 

@@ -63,7 +63,7 @@ enum status prompt_split(const char *line, struct buf *storage, struct slice *wo
             return error_set(error, STATUS_INVALID, "too many words");
         line = read_word(line, storage);
         if (line == NULL)
-            return error_set(error, STATUS_INVALID, "a quote is not closed, or an escape unknown");
+            return error_set(error, STATUS_INVALID, "unterminated quote or unknown escape");
         lens[(*count)++] = storage->len - start;
     }
     /* Only now: the storage moved while it grew. */

@@ -151,7 +151,7 @@ static void say(struct primary_backup_kv *kv, const struct pb_effect *effect) {
                  pb_position(kv->pb), other);
         break;
     case PB_ALONE:
-        log_warn(log_of(kv), "pair", "going on without the backup at %s", other);
+        log_warn(log_of(kv), "pair", "continuing without the backup at %s", other);
         break;
     case PB_JOINED:
         log_info(log_of(kv), "pair", "the backup at %s follows position=%" PRIu64, other,
@@ -159,8 +159,8 @@ static void say(struct primary_backup_kv *kv, const struct pb_effect *effect) {
         break;
     default: /* PB_RIVAL */
         if (!kv->rival_said)
-            log_error(log_of(kv), "pair",
-                      "%s says that it is the primary, and so am I: the data may differ", other);
+            log_error(log_of(kv), "pair", "%s also claims to be the primary: the data may differ",
+                      other);
         kv->rival_said = true;
         break;
     }

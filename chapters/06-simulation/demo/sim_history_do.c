@@ -42,7 +42,7 @@ static enum status parse_duration(struct slice word, uint64_t *out_ns, struct er
                   : strcmp(end, "ms") == 0 ? (double)NS_PER_MS
                                            : 0;
     if (end == text || !(number > 0) || unit == 0 || number * unit > SECONDS_MAX * 1e9)
-        return error_set(error, STATUS_INVALID, "for how long? 10s, or 250ms; an hour at most");
+        return error_set(error, STATUS_INVALID, "expected a duration such as 10s, up to an hour");
     *out_ns = (uint64_t)(number * unit);
     return STATUS_OK;
 }

@@ -65,7 +65,7 @@ static void apply_queue(struct solo_replicator *solo, size_t max, bool own, enum
         apply_one(solo, held, own, &batch);
     struct error error;
     if (batch.count > 0 && engine_write(solo->engine, &batch, &error) != STATUS_OK)
-        env_fatal(solo->env, "the engine does not take a batch: %s", error.message);
+        env_fatal(solo->env, "the engine refused a batch: %s", error.message);
     if (solo->sync && engine_sync(solo->engine, &error) != STATUS_OK)
         env_fatal(solo->env, "the engine's log cannot be synced: %s", error.message);
     write_batch_deinit(&batch);
