@@ -5,14 +5,14 @@ about a third. All writes are synced. The run fails unless each restored table h
 """
 import argparse
 import os
-import re
 import subprocess
 import time
-from pathlib import Path
 
+import peer_servers as servers
 from cairntest import pgwire, postgres, processes
+from peer_servers import peak_mib
 
-ROW_BYTES = 250
+ROW_BYTES, CACHE_MIB = 250, 256
 LOAD_ROWS = 20000
 TIMEOUT_S = 3600
 BACKUP, SIZE, RESTORE = "full backup, s", "full backup, MB", "restore, s"
@@ -37,15 +37,6 @@ def load(port: int, rows: int) -> str:
     return digest
 
 
-def peak_mib(pid: int) -> float:
-    """0 if the process has ended, or the system has no /proc."""
-    try:
-        found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
-    except OSError:
-        return 0
-    return int(found[1]) / 1024 if found else 0
-
-
 def measure(name: str, command: list[str], output: str = "") -> float:
     start, peak = time.monotonic(), 0.0
     child = processes.spawn(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
@@ -64,19 +55,19 @@ def run_postgres(directory: str, rows: int) -> dict[str, float]:
         return [postgres.program(name), "-d", f"postgresql://cairn@127.0.0.1:{port}/cairn", *words]
 
     dump = f"{directory}/dump"
-    with postgres.Postgres("fsync=on") as source:
+    with servers.postgres(f"shared_buffers={CACHE_MIB}MB") as source:
         digest = load(source.port, rows)
         query(source.port, "CHECKPOINT")
         plain_s = measure("pg_dump -Fc -Z0", tool("pg_dump", source.port, "-Fc", "-Z0", "-f", dump), dump)
         dump_s = measure("pg_dump -Fc", tool("pg_dump", source.port, "-Fc", "-f", dump), dump)
-    with postgres.Postgres("fsync=on") as target:
+    with servers.postgres(f"shared_buffers={CACHE_MIB}MB") as target:
         restore_s = measure("pg_restore", tool("pg_restore", target.port, dump))
         assert query(target.port, DIGEST) == digest, "pg_restore changed the table"
     return {BACKUP: dump_s, SIZE: os.path.getsize(dump) / 1e6, RESTORE: restore_s, "uncompressed dump, s": plain_s}
 
 
 def run_cairn(directory: str, rows: int, nodes: int) -> dict[str, float]:
-    with processes.Cluster(nodes, flags=["--cache=256M"]) as source:
+    with servers.cairn(nodes, f"--cache={CACHE_MIB}M") as source:
         load(source.port, rows)
         backup = [processes.CAIRN, "backup", f"--to={directory}", f"--port={source.port}"]
         backup_s = measure("cairn backup", backup, f"{directory}/000001.backup")
@@ -86,10 +77,10 @@ def run_cairn(directory: str, rows: int, nodes: int) -> dict[str, float]:
         incremental_s = measure("cairn backup, 1% changed", backup, f"{directory}/000002.backup")
         digest = query(source.port, DIGEST)
     measure("cairn backup verify", [processes.CAIRN, "backup", "verify", directory])
-    with processes.Cluster(nodes, flags=["--cache=256M"]) as target:
+    with servers.cairn(nodes, f"--cache={CACHE_MIB}M") as target:
         restore_s = measure("cairn restore",
                             [processes.CAIRN, "restore", f"--from={directory}", f"--port={target.port}"])
-        print(f"| largest node during the restore | | {max(map(peak_mib, target.pids())):.0f} MiB | |")
+        print(f"| largest node during the restore | | {max(map(peak_mib, target.pids)):.0f} MiB | |")
         assert query(target.port, DIGEST) == digest, "cairn restore changed the table"
     return {BACKUP: backup_s, SIZE: os.path.getsize(f"{directory}/000001.backup") / 1e6, RESTORE: restore_s,
             "incremental backup of 1% of the rows, s": incremental_s}

@@ -3,20 +3,14 @@
 Each table has a serial key and one row. The run fails unless the dump has every table, row and sequence.
 """
 import argparse
-import os
 import subprocess
 import sys
 import time
-from pathlib import Path
 
 from cairntest import postgres, processes
+from peer_servers import cpu_times_s
 
 TABLES_PER_TRANSACTION = 25
-
-
-def cpu_seconds(pid: int) -> float:
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def create_tables(cluster: processes.Cluster, numbers: range) -> None:
@@ -28,9 +22,9 @@ def create_tables(cluster: processes.Cluster, numbers: range) -> None:
 
 def measure(cluster: processes.Cluster, tables: int) -> None:
     pid = cluster[1].process.pid
-    cpu_before, start = cpu_seconds(pid), time.monotonic()
+    cpu_before, start = sum(cpu_times_s(pid)), time.monotonic()
     dump = subprocess.check_output([postgres.program("pg_dump"), f"postgresql://cairn@127.0.0.1:{cluster.port}"])
-    cpu, elapsed = cpu_seconds(pid) - cpu_before, time.monotonic() - start
+    cpu, elapsed = sum(cpu_times_s(pid)) - cpu_before, time.monotonic() - start
     if any(dump.count(part) != tables for part in (b"CREATE TABLE", b"\n1\trow\n", b"pg_catalog.setval")):
         sys.exit("the dump is incomplete")
     print(f"{tables:6} tables: {cpu:6.2f} s of CPU, {elapsed:6.2f} s elapsed", flush=True)

@@ -1,4 +1,4 @@
-"""The servers that peers.py compares. Each starts empty on 127.0.0.1 and syncs every commit."""
+"""The servers that the benchmarks compare. Each starts empty on 127.0.0.1 and syncs every commit."""
 from __future__ import annotations
 
 import contextlib
@@ -49,6 +49,7 @@ def number(pattern: str, text: str) -> float:
 class Samples:
     """What the rounds of one part have measured."""
     values: dict[str, dict[str, list[float]]] = field(default_factory=dict)  # by column, then by measure
+    series: dict[str, str] = field(default_factory=dict)  # by column: the rate in each second, for a chart
     rounds: int = 0  # that are complete
     last_round_s: float = 0
     disturbed: int = 0  # measurements during which a leader moved to another node
@@ -90,6 +91,22 @@ def cpu_times_s(pid: int) -> tuple[float, float]:
                 return (user + children_user) / TICKS_PER_S, (system + children_system) / TICKS_PER_S
 
 
+def peak_mib(pid: int) -> float:
+    """0 if the process has ended, or the system has no /proc."""
+    try:
+        found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+    except OSError:
+        return 0
+    return int(found[1]) / 1024 if found else 0
+
+
+def metrics(port: int) -> dict[str, int]:
+    """A node's metrics that have no labels, without the prefix cairn_."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://127.0.0.1:{port}/metrics") as page:
+        return {name: int(value) for name, value in re.findall(r"(?m)^cairn_(\w+) (\d+)$", page.read().decode())}
+
+
 def cairn_column(nodes: int) -> str:
     return ONE_NODE if nodes == 1 else f"Cairn, {nodes} nodes"
 
@@ -118,6 +135,10 @@ class Server:
     pids: list[int]
     cluster: processes.Cluster = None
     samples: Samples = field(default_factory=Samples)
+
+    @property
+    def port(self) -> int:
+        return self.ports[0]
 
     def record(self, measure: str, value: float) -> None:
         self.samples.add(self.column, {measure: value})
@@ -182,9 +203,8 @@ class Server:
         """Cairn's counters, summed over the nodes. The key of cairn_wal_syncs_total is wal_syncs."""
         totals: Counter[str] = Counter()
         for port in self.ports if self.cluster else []:
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as page:
-                found = re.findall(r"^cairn_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE)
-            totals.update({name: int(value) for name, value in found})
+            totals.update({name.removesuffix("_total"): value
+                           for name, value in metrics(port).items() if name.endswith("_total")})
         return totals
 
     def range_changes(self) -> int:

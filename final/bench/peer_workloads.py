@@ -17,7 +17,7 @@ import update
 from cairntest import pgwire
 from cairntest.processes import temporary_directory
 from peer_report import BASELINE, with_geometric_mean
-from peer_servers import BUILD, ENV, SERIALIZABLE, Server, call, number
+from peer_servers import BUILD, ENV, SERIALIZABLE, Server, call, number, peak_mib
 from ranges import timed
 
 CONNECTIONS, KEY_VALUE_CLIENTS, VALUE_BYTES, QUEUE_LENGTH = 8, 64, 256, 1000
@@ -103,8 +103,8 @@ def load_file(rows: int) -> tuple[str, int]:
     return path, total
 
 
-def load(server: Server, options: Namespace) -> None:
-    megabytes = 10 * options.scale
+def load(server: Server, options: Namespace, mb_per_scale: int = 10) -> None:
+    megabytes = mb_per_scale * options.scale
     rows = megabytes * LOAD_ROWS_PER_MB
     path, total = load_file(rows)
     server.sql("CREATE TABLE t (id bigint NOT NULL, k int, token text, body text)")
@@ -112,6 +112,8 @@ def load(server: Server, options: Namespace) -> None:
         times = {step: query_ms(node, sql.format(path=path)) / 1000 for step, sql in LOAD_STEPS.items()}
     for step, seconds in (times | {"total": sum(times.values())}).items():
         server.record(f"{megabytes} MB, {step}, s", seconds)
+    if server.cluster:
+        server.record(f"{megabytes} MB, peak memory, MiB", max(map(peak_mib, server.pids)))
     server.expect("SELECT count(*), sum(k) FROM t", f"{rows}|{total}")
     if server.column == BASELINE:
         return

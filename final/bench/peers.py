@@ -31,6 +31,7 @@ import queries
 import ranges
 import recorded
 import search
+import sustained
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
@@ -72,8 +73,8 @@ def turn(workload: Workload, start: Callable[..., ContextManager[Server]], *argu
     return run
 
 
-def cairn(workload: Workload) -> list[Turn]:
-    return [turn(workload, servers.cairn, 1), turn(workload, servers.cairn, 3)]
+def cairn(workload: Workload, *flags: str) -> list[Turn]:
+    return [turn(workload, servers.cairn, nodes, *flags) for nodes in (1, 3)]
 
 
 def sql(workload: Workload, *settings: str) -> list[Turn]:
@@ -131,11 +132,17 @@ ONE, THREE = partial(servers.cairn, 1), partial(servers.cairn, 3)
 ETCD_CALLS = partial(workloads.key_value, workloads.etcd_calls)
 REDIS_CALLS = partial(workloads.key_value, workloads.redis_calls)
 DURATIONS = "reads for {seconds} s, writes for {write_seconds} s"
+SMALL_MEMORY = "--cache=64M", "--sql-memory=512M"
 NEED_TPCC = "tpcc", "capacity-tpcc"
 MODEL = "model", "nodes"  # two names of the part that model.py runs and reports
 PUBLISHED_PARTS = {
     "pgbench": steady_sql(DURATIONS, workloads.pgbench),
     "load": Part(sql(workloads.load), "a new cluster each time", ROUNDS),
+    "load-sizes": Part([*cairn(workloads.load, *SMALL_MEMORY),
+                        *cairn(partial(workloads.load, mb_per_scale=100), *SMALL_MEMORY)], "a new cluster each time"),
+    "sustained": Part([*cairn(sustained.tpcb, f"--cache={sustained.CACHE_MIB}M"),
+                       turn(sustained.tpcb, servers.postgres, f"shared_buffers={sustained.CACHE_MIB}MB")],
+                      "{sustained_seconds} s on each system in turn"),
     "update": Part(sql(workloads.large_update), "a new cluster each time", ROUNDS),
     "failover": Part([failover], "a new cluster each time", ROUNDS),
     "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
@@ -211,8 +218,9 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
     print("", *(f"{peer_report.aligned(table)}\n" for table in tables), textwrap.fill(text, 140), sep="\n")
     print(f"This took {samples.last_round_s:.0f} s.", flush=True)
     if name in PUBLISHED_PARTS and not options.print:
+        series = {"series": samples.series} if samples.series else {}
         publish.write(recorded.save(name, {"method": text, "machine": machine().partition(", load average")[0],
-                                           "figures": reduced(samples, repeating_median)}))
+                                           "figures": reduced(samples, repeating_median), **series}))
 
 
 def parse_options() -> Namespace:
@@ -226,6 +234,8 @@ def parse_options() -> Namespace:
                         help=f"length of a read workload ({RUN_S}), or one for capacity ({CAPACITY_S})")
     parser.add_argument("--write-seconds", "--queue-seconds", type=positive,
                         help=f"length of a write workload ({RUN_S}), or of the job queue ({QUEUE_S})")
+    parser.add_argument("--sustained-seconds", type=positive, default=sustained.SECONDS,
+                        help="length of the part `sustained` (%(default)s)")
     parser.add_argument("--warm-seconds", type=positive, default=2, help="length of a warm-up (%(default)s)")
     parser.add_argument("--adapt-seconds", type=int, choices=range(601), default=15, metavar="SECONDS",
                         help="for capacity: length of the runs that let a cluster adapt to its load; 0: none (15)")

@@ -6,6 +6,7 @@ What has not been recorded is left out. A figure whose rounds did not agree is r
 """
 from __future__ import annotations
 
+import math
 import re
 import sys
 import textwrap
@@ -17,11 +18,12 @@ import model_report
 import recorded
 from engines import FONT, ROOT, style_sheet
 from model_workloads import TRANSACTIONS
-from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, two_digits
+from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
 from recorded import Record
 
 README, CHART, VARIES = "README.md", "diagrams/bench-summary.svg", "varies"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
+TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
 NOISE = 1.2  # ratios below this do not repeat
 
@@ -105,6 +107,12 @@ def plain_rows(record: Record, rows: list[Row]) -> list[dict[str, str]]:
     return [{"measure": label} | {column: cell(cells, column) for column in cells} for label, cells in found if cells]
 
 
+def all_rows(record: Record, part: str, pattern: str = "") -> list[dict[str, str]]:
+    """A row for each recorded measure that contains the pattern."""
+    names = [name for name in measures(record.get(part, {}).get("figures", {})) if re.search(pattern, name)]
+    return plain_rows(record, [Row(part, re.escape(name), name) for name in names])
+
+
 def summary_rows(record: Record) -> list[dict[str, str]]:
     rows = []
     for row in SUMMARY:
@@ -160,8 +168,8 @@ def sentences(record: Record) -> list[str]:
         found.append(f"**Transactions** are {in_words(tpcb)}{levels}: three replicas log and apply every write on the "
                      f"same cores, and a row stays locked while its commit is replicated{conflicts}.")
     if load := speed(record, LOAD):
-        found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log and the "
-                     "storage engine of each replica, whereas PostgreSQL sorts an index and writes its pages once.")
+        found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log of each "
+                     "replica, and adding the primary key rewrites the table.")
     if tpch := speed(record, TPCH):
         speeds = query_speeds(record)
         found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average, and range from "
@@ -177,6 +185,34 @@ def sentences(record: Record) -> list[str]:
     return found
 
 
+def svg_head(title: str, width: int, height: int) -> list[str]:
+    return [f'<svg role="img" width="{width}" height="{height}" viewBox="0 0 {width} {height}" {FONT} '
+            'font-size="12" xmlns="http://www.w3.org/2000/svg">', f"<title>{title}</title>", style_sheet(),
+            f'<rect width="{width}" height="{height}" fill="snow" stroke="none"/>',
+            f'<text x="12" y="20" font-weight="bold">{title}</text>']
+
+
+def timeline(series: dict[str, str]) -> str:
+    """A panel for each system, all with the same scales."""
+    left, width, height, gap = 56, 560, 80, 30
+    rates = {column: list(map(int, text.split())) for column, text in series.items()}
+    seconds = max(map(len, rates.values()))
+    top = 100 * math.ceil(max(max(values) for values in rates.values()) / 100)
+    lines, bottom = svg_head(TIMELINE_TITLE, left + width + 24, 50 + len(rates) * (height + gap)), 24
+    for column, values in rates.items():
+        bottom += height + gap
+        points = " ".join(f"{left + width * second / seconds:.0f},{bottom - height * value / top:.0f}"
+                          for second, value in enumerate(values))
+        lines += [f'<text x="{left + 6}" y="{bottom - height - 5}">{column}</text>',
+                  f'<path d="M{left} {bottom - height}V{bottom}h{width}" fill="none" stroke="slategray"/>',
+                  f'<text x="{left - 6}" y="{bottom - height + 8}" text-anchor="end">{top:,}</text>',
+                  f'<text x="{left - 6}" y="{bottom}" text-anchor="end">0</text>',
+                  f'<polyline points="{points}" fill="none" stroke="royalblue"/>']
+    lines += [f'<text x="{left + width * second // seconds}" y="{bottom + 16}" text-anchor="middle">{second} s</text>'
+              for second in range(0, seconds + 1, 60)]
+    return "\n".join([*lines, "</svg>", ""])
+
+
 def chart(record: Record) -> str:
     colours = {ONE_NODE: "lightblue", THREE_NODES: "palegreen"}
     bars = {lookup(record, row)[0].removesuffix(", s").removesuffix(", ms").replace(" per second", ""):
@@ -184,10 +220,7 @@ def chart(record: Record) -> str:
     bars = {label: factors for label, factors in bars.items() if factors}
     unit = BAR_WIDTH / max([1.0, *(factor for factors in bars.values() for factor in factors.values())])
     width, bottom, parity = LABEL_WIDTH + BAR_WIDTH + 50, 34 + ROW_HEIGHT * len(bars), LABEL_WIDTH + round(unit)
-    lines = [f'<svg role="img" width="{width}" height="{bottom + 22}" viewBox="0 0 {width} {bottom + 22}" {FONT} '
-             'font-size="12" xmlns="http://www.w3.org/2000/svg">', f"<title>{CHART_TITLE}</title>", style_sheet(),
-             f'<rect width="{width}" height="{bottom + 22}" fill="snow" stroke="none"/>',
-             f'<text x="12" y="20" font-weight="bold">{CHART_TITLE}</text>',
+    lines = [*svg_head(CHART_TITLE, width, bottom + 22),
              f'<path d="M{parity} 30V{bottom}" stroke="slategray" stroke-dasharray="3 3"/>',
              f'<text x="{parity}" y="{bottom + 14}" text-anchor="middle">{BASELINE}</text>']
 
@@ -236,7 +269,12 @@ def files(record: Record, root: Path) -> dict[str, str]:
     blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
     blocks |= {"model": model, "runs": runs(record),
                "summary": [bullets(sentences(record)), table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})"]}
-    return {PAGE: with_blocks((root / PAGE).read_text(), blocks), CHART: chart(record),
+    blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": []}
+    charts = {CHART: chart(record)}
+    if "sustained" in record:
+        charts[TIMELINE] = timeline(record["sustained"]["series"])
+        blocks["sustained"] = [table(all_rows(record, "sustained")), f"![{TIMELINE_TITLE}](../../{TIMELINE})"]
+    return {PAGE: with_blocks((root / PAGE).read_text(), blocks), **charts,
             README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
 
 

@@ -18,6 +18,7 @@ from cairntest import lossy, pgwire
 from cairntest.lossy import LossyCluster, LossyNode
 from cairntest.processes import until
 from cairntest.secure import run
+from peer_servers import cpu_times_s
 
 PAGE = "chapters/17-operations/quic/README.md"
 SHARED, TCP, QUIC = "TCP, one connection", "TCP", "QUIC"
@@ -40,12 +41,7 @@ class Sample:
 
 
 def cpu_s(nodes: tuple[LossyNode, ...]) -> float:
-    ticks = 0
-    for node in nodes:
-        assert node.process is not None
-        with open(f"/proc/{node.process.pid}/stat") as file:
-            ticks += sum(map(int, file.read().rpartition(")")[2].split()[11:13]))  # in user and in kernel mode
-    return ticks / os.sysconf("SC_CLK_TCK")
+    return sum(sum(cpu_times_s(node.process.pid)) for node in nodes if node.process)
 
 
 class Experiment:

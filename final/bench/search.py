@@ -11,7 +11,8 @@ import subprocess
 import sys
 import time
 
-from cairntest import pgwire, postgres, processes
+import peer_servers as servers
+from cairntest import pgwire, postgres
 
 VOCABULARY, RARE_WORDS, DOCUMENTS_PER_RARE_WORD = 50_000, 200, 10
 WORDS, COMMON_RANK = 50, 3
@@ -80,9 +81,9 @@ def main() -> None:
     options = parser.parse_args()
     data, searches, entries = generate(options.documents, options.words)
     print(f"{options.documents:,} documents, {len(data) / 1e6:.0f} MB, {entries:,} index entries", flush=True)
-    with processes.Cluster(options.nodes) as cluster:
+    with servers.cairn(options.nodes) as cluster:
         ours = measure(cluster.port, data, searches, options.stored)
-    with postgres.Postgres("fsync=on") as server:
+    with servers.postgres() as server:
         theirs = measure(server.port, data, searches, options.stored)
     print("| measure | Cairn | PostgreSQL | Cairn / PostgreSQL |\n|---|---:|---:|---:|")
     for name, value in ours.items():

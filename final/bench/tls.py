@@ -7,8 +7,8 @@ import shutil
 import statistics
 import sys
 
+import peer_servers as servers
 from cairntest import processes
-from cairntest.postgres import Postgres
 from cairntest.secure import SecureCluster, run, secure_cluster
 
 
@@ -16,16 +16,14 @@ def address(port: int, sslmode: str) -> str:
     return f"host=127.0.0.1 port={port} user=cairn dbname=cairn sslmode={sslmode}"
 
 
-def enable_tls(postgres: Postgres, cluster: SecureCluster) -> None:
+def enable_tls(postgres: servers.Server, cluster: SecureCluster) -> None:
     """With the same certificate as Cairn's nodes."""
-    with postgres.connect() as connection:
-        directory = connection.query("SHOW data_directory").value
-        for suffix in ("crt", "key"):
-            path = shutil.copy(f"{cluster.certs}/node.{suffix}", f"{directory}/server.{suffix}")
-            os.chown(path, os.stat(directory).st_uid, -1)
-        connection.query("ALTER SYSTEM SET ssl = on")
-        connection.query("SELECT pg_reload_conf()")
-        processes.until("PostgreSQL offers TLS", lambda: connection.query("SHOW ssl").value == "on")
+    directory = postgres.sql("SHOW data_directory")
+    for suffix in ("crt", "key"):
+        path = shutil.copy(f"{cluster.certs}/node.{suffix}", f"{directory}/server.{suffix}")
+        os.chown(path, os.stat(directory).st_uid, -1)
+    postgres.sql("ALTER SYSTEM SET ssl = on; SELECT pg_reload_conf()")
+    processes.until("PostgreSQL offers TLS", lambda: postgres.sql("SHOW ssl") == "on")
 
 
 def reads_per_s(target: str, clients: int, seconds: int) -> float:
@@ -46,7 +44,7 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         plain = stack.enter_context(processes.Cluster(options.nodes))
         secure = stack.enter_context(secure_cluster(options.nodes))
-        postgres = stack.enter_context(Postgres())
+        postgres = stack.enter_context(servers.postgres())
         enable_tls(postgres, secure)
         systems = {"Cairn": (address(plain.port, "disable"), secure.libpq()),
                    "PostgreSQL": (address(postgres.port, "disable"), address(postgres.port, "require"))}

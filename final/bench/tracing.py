@@ -8,19 +8,12 @@ import re
 import shutil
 import statistics
 import sys
-import urllib.request
 
 from cairntest.collector import Collector
 from cairntest.processes import Cluster
 from cairntest.secure import run
+from peer_servers import metrics
 from tls import address, reads_per_s
-
-
-def exported_spans(cluster: Cluster) -> int:
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://127.0.0.1:{cluster.port}/metrics") as page:
-        found = re.search(rb"^cairn_trace_spans_exported_total (\d+)", page.read(), re.M)
-    return int(found[1]) if found else 0
 
 
 def profile(cluster: Cluster, clients: int, seconds: int) -> None:
@@ -58,7 +51,7 @@ def main() -> None:
         rates = [statistics.median(column) for column in zip(*rounds[1:])]
         print("| tracing | reads/s | against off | spans exported |\n|---|---|---|---|")
         for (name, flags), cluster, rate in zip(variants.items(), clusters, rates):
-            spans = exported_spans(cluster)
+            spans = metrics(cluster.port).get("trace_spans_exported_total", 0)
             if (spans > 0) != (working.flag in flags):
                 sys.exit(f"{name}: {spans} spans were exported")
             print(f"| {name} | {rate:,.0f} | {rate / rates[0] - 1:+.1%} | {spans:,} |")

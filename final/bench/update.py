@@ -9,12 +9,10 @@ import re
 import sys
 import threading
 import time
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from backup import peak_mib
-from cairntest import pgwire, postgres, processes
-from catalog import cpu_seconds
+from cairntest import pgwire, processes
+from peer_servers import cpu_times_s, metrics, peak_mib, postgres
 
 TIMEOUT_S = 3600
 UNTIL_VISIBLE = "until all its rows can be read, s"
@@ -48,14 +46,14 @@ def measure(sql: pgwire.Connection, port: int, pids: list[int], rows: int, every
     with ThreadPoolExecutor(2) as pool:
         reads, writes = (pool.submit(repeat, port, statement, stop) for statement in (READ, WRITE))
         try:
-            cpu_before, start = [cpu_seconds(pid) for pid in pids], time.monotonic()
+            cpu_before, start = [sum(cpu_times_s(pid)) for pid in pids], time.monotonic()
             sql.query(f"UPDATE big SET k = -k WHERE id % {every} = 0")
             committed = time.monotonic()
             last_key = f"SELECT count(*) FROM big WHERE k = {rows * every}"  # waits until its deletion is written
             if processes.until("an answer", lambda: sql.query(last_key).value, TIMEOUT_S) != "0":
                 sys.exit("an old index entry is still visible")
             visible = time.monotonic()
-            cpu = [cpu_seconds(pid) - before for pid, before in zip(pids, cpu_before)]
+            cpu = [sum(cpu_times_s(pid)) - before for pid, before in zip(pids, cpu_before)]
         finally:
             stop.set()
     expect(sql, f"SELECT count(pad) FROM big WHERE (k + id = 0) = (id % {every} = 0)", rows * every)
@@ -69,8 +67,7 @@ def measure(sql: pgwire.Connection, port: int, pids: list[int], rows: int, every
 
 
 def longest_iteration_ms(node: processes.Node) -> str:
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.port}/metrics") as page:
-        return str(re.findall(r"(?m)^cairn_loop_longest_iteration_cpu_milliseconds (\d+)", page.read().decode())[0])
+    return str(metrics(node.port)["loop_longest_iteration_cpu_milliseconds"])
 
 
 def campaigns(logs: list[str]) -> dict[str, int]:
@@ -103,7 +100,7 @@ def main() -> None:
         ours["longest loop iteration, CPU ms"] = ", ".join(map(longest_iteration_ms, cluster.nodes))
         for name, count in campaigns([node.log_text() for node in cluster.nodes]).items():
             ours[name] = str(count - before[name])
-    with postgres.Postgres("fsync=on", "shared_buffers=2GB") as server, server.connect(TIMEOUT_S) as sql:
+    with postgres("shared_buffers=2GB") as server, pgwire.Connection(server.port, timeout_s=TIMEOUT_S) as sql:
         load(sql, options.rows * options.every)
         theirs = measure(sql, server.port, [sql.pid], options.rows, options.every)
     print("| measure | Cairn | PostgreSQL |\n|---|---:|---:|")

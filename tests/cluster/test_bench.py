@@ -96,6 +96,16 @@ def pgbench_reports_rates_cpu_time_retries_and_latencies():
 
 
 @slow
+def the_sustained_benchmark_runs_and_counts_a_stalled_second():
+    sys.path.append(f"{ROOT}/final/bench")
+    import sustained
+
+    equal([2, 0, 1], sustained.per_second([0, 0.9, 2.5, 3.1], 3))
+    text = script("peers.py", "--alone", "--parts", "sustained", "load-sizes", "--scale=1", "--sustained-seconds=2")
+    within(text, "\nworst second", "\n10 MB, peak memory")
+
+
+@slow
 def a_figure_repeats_if_most_rounds_are_near_their_median():
     sys.path.append(f"{ROOT}/final/bench")
     import peers
