@@ -83,8 +83,12 @@ static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, 
     enum status status = env_file_remove(engine->env, path, error);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
     char *message = write_table(engine, run, path);
+    unsigned long level0_before = engine_rocksdb_level0_tables(engine);
     if (message == NULL) message = add_table(engine, path);
     if (message == NULL) {
+        /* A run within the bounds of older tables stays on level 0. So would the next ones, and
+         * every fourth would have those tables rewritten. */
+        engine->ingest_awaits_flush = engine_rocksdb_level0_tables(engine) > level0_before;
         engine->small_tables++;
         *bytes = run.len;
         return STATUS_OK;

@@ -65,7 +65,7 @@ struct engine_rocksdb {
     struct garbage garbage;
     struct table_size table_size;
     atomic_uint small_tables;        /* counted after each flush, plus those ingested since */
-    atomic_bool ingest_awaits_flush; /* a run has overlapped deletions in the memtable */
+    atomic_bool ingest_awaits_flush; /* the last run was refused, or stayed on level 0 */
     size_t flushes;                  /* under way */
     bool closed;                     /* freed when the last of them has ended */
 };
@@ -137,6 +137,8 @@ bool engine_rocksdb_wants_flush(struct engine *base);
 void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch);
 /* Before a flush, on the loop. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine);
+/* Any thread. */
+unsigned long engine_rocksdb_level0_tables(const struct engine_rocksdb *engine);
 /* True if a flush might have to wait for a compaction of level 0. Any thread. */
 bool engine_rocksdb_level0_is_crowded(const struct engine_rocksdb *engine);
 /* Whether to flush even so: OK or NO_SPACE. On the flush's thread. */

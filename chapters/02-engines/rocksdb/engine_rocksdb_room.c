@@ -235,6 +235,10 @@ static void wake_compaction(struct engine_rocksdb *engine, const struct disk_roo
 /* One for each memtable, and one for wake_compaction. */
 enum { TABLES_PER_FLUSH_MAX = 4 };
 
+unsigned long engine_rocksdb_level0_tables(const struct engine_rocksdb *engine) {
+    return count_tables(engine, 0);
+}
+
 bool engine_rocksdb_level0_is_crowded(const struct engine_rocksdb *engine) {
     return count_tables(engine, 0) + TABLES_PER_FLUSH_MAX >= LEVEL0_SLOWDOWN;
 }

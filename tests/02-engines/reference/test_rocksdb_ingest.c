@@ -133,6 +133,21 @@ TEST("8", 0, a_run_is_ordered_after_earlier_deletions_and_before_later_writes) {
     teardown(&f);
 }
 
+TEST("8", 0, ingestion_pauses_when_a_table_fits_only_on_level_0) {
+    struct fixture f;
+    setup_combining(&f, "rocksdb");
+    put(&f, key_of('k', 0), "below");
+    put(&f, key_of('k', 2 * RUN), "above");
+    flush(&f);
+    engine_compact(f.engine, text("k"), text("l"));
+    assert_int_equal(RUN, ingest(&f, 3 * RUN, RUN));
+    assert_int_equal(RUN, ingest(&f, 1, RUN));
+    assert_false(engine_ingest_begin(f.engine));
+    flush(&f);
+    assert_int_equal(RUN, ingest(&f, 4 * RUN, RUN));
+    teardown(&f);
+}
+
 static void count_table(void *count, const char *name) {
     *(unsigned *)count += strstr(name, ".sst") != NULL;
 }
