@@ -3,7 +3,7 @@
 .PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-update bench-engines
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
-## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 25 minutes
+## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; an hour
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
 RUNS_MODEL := $(if $(filter 1,$(PEERS)),$(if $(findstring --parts,$(ARGS)),$(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS)),all))
 bench: $(FINAL_BINS) $(BENCH_BINS) $(if $(RUNS_MODEL),$(B)/bench/model_bench)

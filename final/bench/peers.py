@@ -1,4 +1,4 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about 25 minutes of an idle machine.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about an hour of an idle machine.
 
 Records the results, and rewrites the figures of the README and of final/docs/benchmarks.md, which describes the method.
 """
@@ -193,9 +193,12 @@ def spreads(samples: Samples) -> dict[str, float]:
     return found
 
 
-def repeating_median(values: list[float]) -> float | None:
+def repeating_median(values: list[float]) -> float | str:
+    """The median if most rounds are near it, and otherwise their range as text."""
     median = statistics.median(values)
-    return median if 2 * sum(abs(value - median) <= TOLERANCE * median for value in values) > len(values) else None
+    if 2 * sum(abs(value - median) <= TOLERANCE * median for value in values) > len(values):
+        return median
+    return f"{peer_report.two_digits(min(values))} to {peer_report.two_digits(max(values))}"
 
 
 def reduced(samples: Samples, reduce: Callable[[list[float]], T]) -> dict[str, dict[str, T]]:
@@ -295,7 +298,7 @@ def main() -> None:
         if name in lacking:
             print(f"{name}: not run; it needs {lacking[name]} (see final/bench/README.md)")
     for name in [] if options.print else publish.parts_that_vary(recorded.load()):
-        print(f'{name}: a figure did not repeat, and the manual says "{publish.VARIES}"; try --parts {name} again')
+        print(f"{name}: a figure did not repeat, so the manual gives its range; try --parts {name} again")
     if failed:
         sys.exit(f"bench: these parts failed: {' '.join(failed)}")
     if lacking.keys() >= set(options.parts):

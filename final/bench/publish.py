@@ -2,7 +2,7 @@
 
     tests/python final/bench/publish.py
 
-What has not been recorded is left out. A figure whose rounds did not agree is recorded as None, and shown as VARIES.
+What has not been recorded is left out. A figure whose rounds did not agree is recorded as text: their range.
 """
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import sys
 import textwrap
 from html import escape
 from pathlib import Path
-from typing import NamedTuple, Optional
+from typing import NamedTuple, Union
 
 import model_report
 import recorded
@@ -21,13 +21,13 @@ from model_workloads import TRANSACTIONS
 from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
 from recorded import Record
 
-README, CHART, VARIES = "README.md", "diagrams/bench-summary.svg", "varies"
+README, CHART = "README.md", "diagrams/bench-summary.svg"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
 TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
 NOISE = 1.2  # ratios below this do not repeat
 
-Cells = dict[str, Optional[float]]  # by column
+Cells = dict[str, Union[float, str]]  # by column
 
 
 class Row(NamedTuple):
@@ -76,12 +76,17 @@ def lookup(record: Record, row: Row) -> tuple[str, Cells]:
 
 def parts_that_vary(record: Record) -> list[str]:
     rows = SUMMARY + [row for section in SECTIONS.values() for row in section]
-    return list(dict.fromkeys(row.part for row in rows if None in lookup(record, row)[1].values()))
+    return list(dict.fromkeys(row.part for row in rows
+                              for value in lookup(record, row)[1].values() if isinstance(value, str)))
+
+
+def numbers(cells: Cells) -> dict[str, float]:
+    return {name: value for name, value in cells.items() if not isinstance(value, str)}
 
 
 def speed(record: Record, row: Row, column: str = THREE_NODES) -> float | None:
     """As a multiple of PostgreSQL's."""
-    cells = lookup(record, row)[1]
+    cells = numbers(lookup(record, row)[1])
     ours, theirs = cells.get(column), cells.get(BASELINE)
     return advantage(row.label, ours, theirs) if ours and theirs and row != RETRIED else None
 
@@ -92,8 +97,8 @@ def in_words(factor: float) -> str:
 
 
 def cell(cells: Cells, column: str) -> str:
-    value = cells.get(column)
-    return two_digits(value) if value is not None else VARIES if column in cells else ""
+    value = cells.get(column, "")
+    return value if isinstance(value, str) else two_digits(value)
 
 
 def table(rows: list[dict[str, str]]) -> str:
@@ -150,9 +155,8 @@ def scale_out(record: Record) -> str:
 
 
 def query_speeds(record: Record) -> list[float]:
-    figures = record["tpch"]["figures"]
-    return [theirs / ours for query, theirs in figures[BASELINE].items()
-            if theirs and (ours := figures[THREE_NODES][query])]
+    ours, theirs = (numbers(record["tpch"]["figures"][column]) for column in (THREE_NODES, BASELINE))
+    return [theirs[query] / ours[query] for query in theirs if query in ours]
 
 
 def sentences(record: Record) -> list[str]:
@@ -172,13 +176,13 @@ def sentences(record: Record) -> list[str]:
                      "replica, and adding the primary key rewrites the table.")
     if tpch := speed(record, TPCH):
         speeds = query_speeds(record)
-        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average, and range from "
-                     f"{in_words(min(speeds))} to {in_words(max(speeds))}.")
+        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average; those whose times repeat "
+                     f"range from {in_words(min(speeds))} to {in_words(max(speeds))}.")
     clauses = []
     if gains := scale_out(record):
         clauses.append(f"in a [model](#capacity), {gains}")
-    if failover_s := lookup(record, FAILOVER)[1].get(THREE_NODES):
-        clauses.append(f"writes resume {two_digits(failover_s)} s after a node is killed, which is the time to miss "
+    if failover_s := cell(lookup(record, FAILOVER)[1], THREE_NODES):
+        clauses.append(f"writes resume {failover_s} s after a node is killed, which is the time to miss "
                        "its heartbeats and elect new leaders")
     if clauses:
         found.append(f"**Scale-out and failover:** {'; '.join(clauses)}.")

@@ -110,7 +110,8 @@ def a_figure_repeats_if_most_rounds_are_near_their_median():
     sys.path.append(f"{ROOT}/final/bench")
     import peers
 
-    equal([100, None, 5, 0], list(map(peers.repeating_median, [[100, 90, 200], [80, 100, 120], [5], [0, 0, 1]])))
+    equal([100, "80 to 120", 5, 0],
+          list(map(peers.repeating_median, [[100, 90, 200], [80, 100, 120], [5], [0, 0, 1]])))
 
 
 @slow
@@ -171,10 +172,10 @@ def only_figures_that_were_measured_and_repeat_are_published():
 
     rate, cpu, total = "tpcb-like, per second", "tpcb-like, CPU µs", "30 MB, total, s"
     record = {"pgbench": part(one={rate: 900}, three={rate: 500, cpu: 410}, other={rate: 1000, cpu: 300}),
-              "load": part(one={total: 4}, three={total: None}, other={total: 2})}
+              "load": part(one={total: 4}, three={total: "5 to 9"}, other={total: 2})}
     files = publish.files(record, Path(ROOT))
     page = files[publish.PAGE]
-    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | varies | 2 |  |  |",
+    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |  |  |",
            "**Transactions** are 2 times slower:")
     assert "**Loads**" not in page and "reads per second" not in page, page
     within(files[publish.README], "| 900 | 500 | PostgreSQL: 1,000 |")
