@@ -43,7 +43,6 @@ const char *engine_kind_of(const struct engine *engine) { return engine->ops->ki
 
 enum status engine_write(struct engine *engine, const struct write_batch *batch,
                          struct error *error) {
-    if (engine->is_ingesting) return error_set(error, STATUS_BUSY, "a table is being ingested");
     return batch->count > 0 ? engine->ops->write(engine, batch, error) : STATUS_OK;
 }
 

@@ -71,6 +71,7 @@ static enum status hand_down(struct engine_combining *engine, struct error *erro
  * joins writes that were refused: it is the writer who has to pause, or to stop the node. */
 static enum status combining_write(struct engine *base, const struct write_batch *batch,
                                    struct error *error) {
+    if (base->is_ingesting) return error_set(error, STATUS_BUSY, "a table is being ingested");
     struct engine_combining *engine = combining_of(base);
     if (!engine->refused && pending_writes_add(engine->pending, batch)) return STATUS_OK;
     TRY(hand_down(engine, error));

@@ -20,8 +20,8 @@ enum { ENGINE_INGEST_KEYS_MIN = 2048 };
  * the end of `writes`. */
 struct slice engine_ingest_find_run(struct slice writes);
 
-/* On the loop. False if the engine cannot ingest now. Otherwise engine_write returns BUSY until
- * engine_ingest_end, and the engine must stay open. */
+/* On the loop. False if the engine cannot ingest now. Otherwise it must stay open and get no write
+ * until engine_ingest_end. A combining engine ensures the latter by returning BUSY. */
 bool engine_ingest_begin(struct engine *engine) MUST_CHECK;
 void engine_ingest_end(struct engine *engine);
 

@@ -22,7 +22,7 @@ enum {
 bool engine_rocksdb_prepare_ingest(struct engine *base) {
     struct engine_rocksdb *engine = rocksdb_of(base);
     if (env_uv_descriptor_limit() < DESCRIPTORS_MIN) return false;
-    return !engine->ingest_awaits_flush && engine->small_tables < SMALL_TABLES_MAX &&
+    return !engine->ingestion.awaits_flush && engine->ingestion.small_tables < SMALL_TABLES_MAX &&
            engine_writable(base) == STATUS_OK && !engine_rocksdb_level0_is_crowded(engine);
 }
 
@@ -88,13 +88,13 @@ static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, 
     if (message == NULL) {
         /* A run within the bounds of older tables stays on level 0. So would the next ones, and
          * every fourth would have those tables rewritten. */
-        engine->ingest_awaits_flush = engine_rocksdb_level0_tables(engine) > level0_before;
-        engine->small_tables++;
+        engine->ingestion.awaits_flush = engine_rocksdb_level0_tables(engine) > level0_before;
+        engine->ingestion.small_tables++;
         *bytes = run.len;
         return STATUS_OK;
     }
     bool overlaps_memtable = strstr(message, "requires flush") != NULL;
-    engine->ingest_awaits_flush = overlaps_memtable;
+    engine->ingestion.awaits_flush = overlaps_memtable;
     status = overlaps_memtable ? STATUS_OK : error_set(error, STATUS_IO, "rocksdb: %s", message);
     rocksdb_free(message);
     return status;
@@ -127,7 +127,7 @@ static void count_small_tables(struct engine_rocksdb *engine) {
     for (int i = 0; i < rocksdb_livefiles_count(tables); i++)
         count += is_small(tables, i);
     rocksdb_livefiles_destroy(tables);
-    engine->small_tables = count;
+    engine->ingestion.small_tables = count;
 }
 
 /* Merges the small tables that follow each other from `first` on, if that is worth it. Returns the
@@ -154,9 +154,9 @@ static int merge_from(struct engine_rocksdb *engine, const rocksdb_livefiles_t *
 }
 
 void engine_rocksdb_merge_small_tables(struct engine_rocksdb *engine) {
-    engine->ingest_awaits_flush = false;
+    engine->ingestion.awaits_flush = false;
     count_small_tables(engine);
-    if (engine->small_tables < SMALL_TABLES_TO_MERGE) return;
+    if (engine->ingestion.small_tables < SMALL_TABLES_TO_MERGE) return;
     const rocksdb_livefiles_t *tables = rocksdb_livefiles(engine->db);
     for (int i = 0; i < rocksdb_livefiles_count(tables);)
         i = merge_from(engine, tables, i);

@@ -48,6 +48,12 @@ struct table_size {
     uint64_t max_bytes;
 };
 
+/* State of engine_rocksdb_ingest.c. */
+struct ingestion_state {
+    atomic_uint small_tables; /* counted after each flush, plus those ingested since */
+    atomic_bool awaits_flush; /* the last run was refused, or stayed on level 0 */
+};
+
 struct engine_rocksdb {
     struct engine base;
     struct env *env;
@@ -64,10 +70,9 @@ struct engine_rocksdb {
     uint64_t failures;      /* of RocksDB's own work, when it was last woken */
     struct garbage garbage;
     struct table_size table_size;
-    atomic_uint small_tables;        /* counted after each flush, plus those ingested since */
-    atomic_bool ingest_awaits_flush; /* the last run was refused, or stayed on level 0 */
-    size_t flushes;                  /* under way */
-    bool closed;                     /* freed when the last of them has ended */
+    struct ingestion_state ingestion;
+    size_t flushes; /* under way */
+    bool closed;    /* freed when the last of them has ended */
 };
 
 /* State of engine_rocksdb_guard.c. */
