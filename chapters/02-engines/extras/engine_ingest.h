@@ -25,10 +25,10 @@ struct slice engine_ingest_find_run(struct slice writes);
 bool engine_ingest_begin(struct engine *engine) MUST_CHECK;
 void engine_ingest_end(struct engine *engine);
 
-/* Between those two calls, on any thread; blocks. Ingests the run up to the first key in its span
- * that the engine already has, and sets *bytes to the length of that part. It is 0 if the part is
- * too short, and after an error (IO, CORRUPT). The caller writes the rest with engine_write, which
- * also reports whether the engine is still usable. */
+/* Between those two calls, on any thread; blocks. Ingests the run up to the first existing key in
+ * [its first key, its last key), and sets *bytes to the length of that part. It is 0 if the part is
+ * too short or overlaps the memtable, and after an error (IO, CORRUPT). The caller writes the rest
+ * with engine_write, which also reports whether the engine is still usable. */
 enum status engine_ingest(struct engine *engine, struct slice run, size_t *bytes,
                           struct error *error) MUST_CHECK;
 

@@ -130,7 +130,7 @@ enum status engine_rocksdb_ingest(struct engine *base, struct slice run, size_t 
 /* After rocksdb_open. If that failed because of an ingestion, repairs and opens the store, and
  * clears *message. */
 void engine_rocksdb_recover_ingest(struct engine_rocksdb *engine, char **message);
-/* After a flush, on its thread. */
+/* After a flush, on its thread. Also resumes ingestion if that was waiting for a flush. */
 void engine_rocksdb_merge_small_tables(struct engine_rocksdb *engine);
 
 /* ---- engine_rocksdb_room.c ------------------------------------------------------------------ */
