@@ -40,12 +40,7 @@ static bool find_cluster(const struct cli_command *command, struct cli_options *
         return false;
     }
     bool is_local = command->target == CLI_LOCAL_NODES || command->target == CLI_LOCAL_FILES;
-    if (!found || !is_local || options->targets_local_cluster || command->run == cli_cluster_start)
-        return true;
-    fprintf(stderr,
-            "cairn: %s:%u is not a node of the cluster in %s; select a local cluster with --dir\n",
-            options->host, options->port, options->dir);
-    return false;
+    return !is_local || command->run == cli_cluster_start || cli_check_local_address(options);
 }
 
 int main(int argc, char **argv) {

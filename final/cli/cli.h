@@ -84,6 +84,8 @@ void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
 /* Port and nodes that no flag gave (0): those of the cluster in the directory, if there is one.
  * Returns whether there is. */
 bool cli_recall_cluster(struct cli_options *options);
+/* False, after a line on stderr, if the host or port contradicts the cluster in the directory. */
+bool cli_check_local_address(const struct cli_options *options);
 
 /* Each returns the exit status of the process: 0, or 1 after a line on stderr that says why. */
 int cli_backup(const struct cli_options *options);

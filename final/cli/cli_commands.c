@@ -22,15 +22,25 @@
 #define CONNECTION " host port nodes dir secure certs user "
 #define CONNECTS(more) .target = CLI_NODE, .flags = CONNECTION more " "
 #define FAILS_OVER(more) .target = CLI_ANY_OF_NODES, .flags = CONNECTION more " "
+#define KV(more)                                                                                   \
+    FAILS_OVER(more),                                                                              \
+        .refuses = " ttl ",                                                                        \
+        .instead = "KEY or PREFIX selects the keys. --ttl is for kv put, --revision for kv watch."
 #define MANAGES(more) .target = CLI_LOCAL_NODES, .flags = CONNECTION more " "
 #define LOCAL_FILES(more)                                                                          \
-    .target = CLI_LOCAL_FILES, .flags = " nodes dir " more " ",                                    \
+    .target = CLI_LOCAL_FILES, .flags = " dir " more " ",                                          \
     .own_flags = {{"host", "if given, it must be this machine"},                                   \
-                  {"port", "if given, it must be that of a node in DIR"}}
+                  {"port", "if given, it must be that of a node in DIR"},                          \
+                  {"nodes", "only nodes 1 to N (default: all)"}}
+#define LOCAL_CERTS_FLAG                                                                           \
+    { "certs", "the same as --secure: a local cluster always uses DIR/certs" }
+#define ALL_DATABASES_FLAG                                                                         \
+    { "database", "only the default is accepted: a backup covers all databases" }
+#define USE_OUTPUT "To choose the directory that is written, use --output."
 #define CERTS_FLAG                                                                                 \
     { "certs", "certificate directory (default: $CAIRN_CERTS, DIR/certs, or certs)" }
 #define ISSUES                                                                                     \
-    .target = CLI_CERTIFICATES, .flags = " dir output ",                                           \
+    .target = CLI_CERTIFICATES, .flags = " dir output ", .instead = USE_OUTPUT,                    \
     .own_flags = {CERTS_FLAG,                                                                      \
                   {"ttl", "validity, such as 90d (default: " CERTIFICATE_DAYS_TEXT "d)"},          \
                   {"force", "replace an existing certificate and key"}}
@@ -51,15 +61,17 @@ const struct cli_command cli_commands[] = {
      .starts_nodes = true},
     {"cluster", "add", "", cli_cluster_add, "Add a node to the local cluster",
      "The node listens on the next port. Replicas move to it automatically.\n", MANAGES("wait"),
-     .own_flags = {{"gateways", "add N gateway nodes instead, which hold no replicas"}},
+     .own_flags = {{"gateways", "add N gateway nodes instead, which hold no replicas"},
+                   LOCAL_CERTS_FLAG},
      .starts_nodes = true},
     {"cluster", "restart", "", cli_cluster_restart, "Restart the local nodes one at a time",
      "Each node is drained first, so the cluster stays available.\n", MANAGES("force wait"),
-     .starts_nodes = true},
+     .own_flags = {LOCAL_CERTS_FLAG}, .starts_nodes = true},
     {"cluster", "stop", "", cli_cluster_stop, "Stop the local nodes", "Their data stays in DIR.\n",
      LOCAL_FILES("")},
     {"cluster", "status", "", cli_cluster_status, "Show the local processes and their health",
-     "The exit status is 1 if a node is not running.\n", MANAGES("")},
+     "The exit status is 1 if a node is not running.\n", MANAGES(""),
+     .own_flags = {LOCAL_CERTS_FLAG}},
     {"cluster", "logs", "[NODE]", cli_cluster_logs, "Show the logs of the local nodes",
      "NODE selects one node by its ID.\n", LOCAL_FILES("lines follow")},
     {"cluster", "wait", "", cli_cluster_wait, "Wait until rebalancing has finished", "",
@@ -79,7 +91,7 @@ const struct cli_command cli_commands[] = {
 
     {"cert", "ca", "", cli_cert_ca, "Create a certificate authority",
      "Writes ca.crt and ca.key. Whoever has ca.key controls the cluster; nodes do not need it.\n",
-     CLI_CERTIFICATES, " dir output ",
+     CLI_CERTIFICATES, " dir output ", .instead = USE_OUTPUT,
      .own_flags = {CERTS_FLAG, {"ttl", "validity (default: " CA_DAYS_TEXT "d)"}}},
     {"cert", "node", "[HOST...]", cli_cert_node, "Create a node certificate",
      "Writes node.crt and node.key. List every name and address at which the node is reached.\n"
@@ -109,22 +121,22 @@ const struct cli_command cli_commands[] = {
     {"kv", NULL, "", cli_kv_prompt, "Open a key-value prompt",
      "Its commands also work as arguments: cairn kv put, get, delete, scan or watch. The keys are\n"
      "those of the etcd API. The exit status is 1 for a missing key and 3 for other failures.\n",
-     FAILS_OVER(""), .refuses = " ttl "},
+     KV("")},
     {"kv", "put", "KEY VALUE", cli_kv_put, "Store a value",
      "The VALUE - reads standard input. Put -- before other arguments that start with a dash.\n",
-     FAILS_OVER(""), .own_flags = {{"ttl", "delete the key after this time: 30s, 5m, 2h or 7d"}}},
+     KV(""), .own_flags = {{"ttl", "delete the key after this time: 30s, 5m, 2h or 7d"}}},
     {"kv", "get", "KEY", cli_kv_get, "Print a value",
      "A pipe or a file receives exactly the stored bytes. The exit status is 1 for a missing "
      "key.\n",
-     FAILS_OVER(""), .refuses = " ttl "},
+     KV("")},
     {"kv", "delete", "KEY", cli_kv_delete, "Delete a key",
-     "The exit status is 1 for a missing key.\n", FAILS_OVER(""), .refuses = " ttl "},
+     "The exit status is 1 for a missing key.\n", KV("")},
     {"kv", "scan", "[PREFIX]", cli_kv_scan, "List keys and values",
      "Prints key, tab and value on each line. Control characters and backslashes become \\xNN.\n",
-     FAILS_OVER(""), .refuses = " ttl "},
+     KV("")},
     {"kv", "watch", "[PREFIX]", cli_kv_watch, "Print changes until interrupted",
      "Prints the revision, PUT or DELETE, the key and the value, separated by tabs.\n",
-     FAILS_OVER("revision"), .refuses = " ttl "},
+     KV("revision")},
 
     {"status", NULL, "", cli_status, "Show the health of the cluster",
      "Reports nodes that are down or lagging, and how many more failures can be tolerated.\n"
@@ -183,7 +195,8 @@ const struct cli_command cli_commands[] = {
      "If the command is interrupted, run it again. See also: cairn backup list, backup verify.\n",
      FAILS_OVER("to full wait"),
      .own_flags = {{"ttl", "how long the cluster keeps old versions for the next backup "
-                           "(default: " BACKUP_TTL_HOURS_TEXT "h)"}}},
+                           "(default: " BACKUP_TTL_HOURS_TEXT "h)"},
+                   ALL_DATABASES_FLAG}},
     {"backup", "list", "[PATH]", cli_backup_list, "List backups and the times that they cover",
      "Needs no cluster. The exit status is 1 if a file is missing or has a damaged header.\n",
      CLI_NO_CLUSTER, " from ", .own_flags = {{"to", "the same as --from"}}},
@@ -194,7 +207,7 @@ const struct cli_command cli_commands[] = {
      "The cluster must be running and unused. If the command is interrupted, run it again.\n"
      "TIME is a date and time (UTC unless it has an offset), a negative interval such as -5m,\n"
      "or a value of cluster_logical_timestamp().\n",
-     FAILS_OVER("from at wait")},
+     FAILS_OVER("from at wait"), .own_flags = {ALL_DATABASES_FLAG}},
     {"snapshot", "restore", "FILE", cli_snapshot_restore, "Load a snapshot of the etcd keys",
      "FILE was written by etcdctl snapshot save from a Cairn cluster. The target cluster must be\n"
      "running and must never have stored an etcd key. An interrupted restore can be repeated.\n",
@@ -212,7 +225,7 @@ const struct cli_command cli_commands[] = {
     {"recover", NULL, "DIR...", cli_recover, "Build a new cluster after a majority is lost",
      "Each DIR is the data directory of a surviving node, which must be stopped. Acknowledged\n"
      "writes may be lost. Without --output, only prints what would be kept and lost.\n",
-     CLI_NO_CLUSTER,
+     CLI_NO_CLUSTER, .instead = USE_OUTPUT,
      .own_flags = {{"output",
                     "write the first node of the new cluster there, and fence the survivors"},
                    {"force", "continue even if some ranges have no surviving replica"}}},

@@ -27,7 +27,7 @@ struct cli_command {
         const char *name, *help;
     } own_flags[4];      /* further ones, with the meaning that they have here */
     const char *refuses; /* flags of other commands for which a warning is not enough */
-    const char *instead; /* how to select a time without a flag; or NULL */
+    const char *instead; /* what to use instead of a refused flag; or NULL */
     bool starts_nodes;   /* it passes flags on to them */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */
 };

@@ -51,7 +51,17 @@ def no_command_silently_ignores_the_flag_of_another():
         equal(2, code, text)
         for verb, flags in (("does not take", refused), ("ignores", foreign - refused)):
             equal({flag.removesuffix("=1") for flag in flags}, set(re.findall(f"{verb} (--[a-z-]+)", text)), command)
-    within(run_program([CAIRN, "restore", "--until=1"])[1], "--at=TIME")
+
+
+@test
+def a_refusal_names_what_to_use_instead():
+    for line, hint in (("restore --until=1", "--at=TIME"), ("kv get a --revision=1", "kv watch"),
+                       ("kv scan --from=a", "PREFIX"), ("recover d --to=x", "--output"),
+                       ("cert client u --to=x", "--output"), ("backup --to=x --database=d", "all databases")):
+        code, text = run_program([CAIRN, *line.split()])
+        equal(2, code, text)
+        within(text, hint)
+        assert "ignores" not in text, text
 
 
 @test
@@ -59,12 +69,28 @@ def cluster_stop_refuses_the_address_of_another_cluster():
     cluster = Cluster(nodes=1)
     command = [CAIRN, f"--dir={cluster.directory}", "cluster"]
     equal(0, *run_program([*command, "start", "--nodes=1", f"--port={cluster.port}"]))
-    for flag in (f"--port={cluster.port + 1}", "--host=127.0.0.2"):
+    for flag in (f"--port={cluster.port + 1}", "--host=192.0.2.1"):  # reserved for documentation
         code, text = run_program([*command, "stop", flag])
         equal(1, code, text)
         within(text, "--dir")
+    for host in ("LOCALHOST", "0.0.0.0"):
+        equal(0, *run_program([*command, "logs", f"--host={host}"]))
     code, text = run_program([*command, "stop", f"--port={cluster.port}"])
     equal((0, "node 1 stopped"), (code, text.strip()))
+
+
+@test
+def local_commands_count_nodes_from_the_first_port():
+    cluster = Cluster()
+    command = [CAIRN, f"--dir={cluster.directory}", "cluster"]
+    equal(0, *run_program([*command, "start", f"--port={cluster.port}"]))
+    text = run_program([*command, "status", f"--port={cluster.port + 1}"])[1]
+    equal([str(cluster.port + k) for k in range(3)], re.findall(r"runs, pid \d+, port (\d+)", text))
+    equal(1, *run_program([*command, "stop", f"--port={cluster.port + 2}", "--nodes=1"]))
+    within(run_program([*command, "stop", "--nodes=1"])[1], "node 1 stopped", "node 3 keeps running")
+    text = run_program([*command, "stop", "--nodes=1"])[1]
+    equal(["node 2 keeps running", "node 3 keeps running"], text.splitlines())
+    equal(["node 2 stopped", "node 3 stopped"], run_program([*command, "stop"])[1].splitlines())
 
 
 @test

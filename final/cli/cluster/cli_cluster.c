@@ -163,6 +163,29 @@ static int with_env(const struct cli_options *options,
     return done ? 0 : 1;
 }
 
+static bool host_is_this_machine(const struct cli_options *options, struct env *env) {
+    struct listener *listener;
+    struct error error;
+    if (env_listen(env, options->host, 0, NULL, NULL, &listener, &error) != STATUS_OK) return false;
+    listener_close(listener);
+    return true;
+}
+
+bool cli_check_local_address(const struct cli_options *options) {
+    struct shape shape;
+    if (!recall(options, &shape)) return true;
+    if (options->port < shape.port || options->port >= shape.port + shape.nodes ||
+        (!options->targets_local_cluster && with_env(options, host_is_this_machine) != 0)) {
+        fprintf(stderr,
+                "cairn: %s:%u is not a node of the cluster in %s; only --dir selects a local "
+                "cluster\n",
+                options->host, options->port, options->dir);
+        return false;
+    }
+    /* A smaller --nodes selects the first nodes, so it contradicts the port of a later one. */
+    return options->port == shape.port || options->nodes >= shape.nodes || agrees(options, &shape);
+}
+
 /* Commands that start nodes take turns. Otherwise two could start the same node, and the one that
  * fails would overwrite the process ID of the one that runs. */
 static int with_lock(const struct cli_options *options,
@@ -314,10 +337,14 @@ int cli_cluster_restart(const struct cli_options *options) {
 static bool stop_all(const struct cli_options *options, struct env *env) {
     pid_t pids[CLI_NODES_MAX + 1];
     bool any = false;
-    for (unsigned node = 1; node <= options->nodes; node++) {
+    for (unsigned node = 1; node <= CLI_NODES_MAX; node++) {
         pids[node] = cli_process_pid(options, node);
-        if (pids[node] > 0) kill(pids[node], SIGTERM);
-        any = any || pids[node] > 0;
+        if (pids[node] <= 0) continue;
+        any = true;
+        if (node <= options->nodes)
+            kill(pids[node], SIGTERM);
+        else
+            printf("node %u keeps running\n", cli_process_id(options, node));
     }
     if (!any)
         printf("no node of %s is running; for another cluster, give its --dir\n", options->dir);
@@ -332,13 +359,15 @@ static bool stop_all(const struct cli_options *options, struct env *env) {
 int cli_cluster_stop(const struct cli_options *options) { return with_env(options, stop_all); }
 
 int cli_cluster_status(const struct cli_options *options) {
+    struct shape shape;
+    unsigned first_port = recall(options, &shape) ? shape.port : options->port;
     unsigned up = 0, down = 0;
     for (unsigned node = 1; node <= options->nodes; node++) {
         pid_t pid = cli_process_pid(options, node);
         if (pid > 0) {
             up++;
             printf("node %u runs, pid %ld, port %u%s\n", cli_process_id(options, node), (long)pid,
-                   options->port + node - 1,
+                   first_port + node - 1,
                    cli_process_is_gateway(options, node) ? ", as a gateway" : "");
         } else if (cli_process_is_removed(options, node)) {
             printf("node %u was removed from the cluster\n", cli_process_id(options, node));
