@@ -170,7 +170,9 @@ def a_start_names_the_node_that_does_not_answer_and_its_log():
 def a_node_may_come_back_at_another_address():
     with Cluster() as cluster:
         moved = cluster[3]
+        until("node 1 connects", lambda: "connected to node 3 " in cluster[1].log_text())
         moved.kill()
+        until("node 1 warns", lambda: "warn  peers: lost the connection to node 3 " in cluster[1].log_text())
         moved.port = free_ports(1)
         moved.start().await_serving()
         cluster[2].kill()  # so nothing is written unless node 1 finds node 3

@@ -67,13 +67,14 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
     struct peer *peer = arg;
     if (identity != NULL) {
         log_info(env_log(peer->peers->rpc->env), "peers",
-                 "connected to peer peer=%" PRIu64 " address=%s", peer->node_id,
-                 rpc_client_address(client));
+                 "connected to node %" PRIu64 " peer=%" PRIu64 " address=%s", peer->node_id,
+                 peer->node_id, rpc_client_address(client));
         connect_data(peer);
     } else {
         log_warn(env_log(peer->peers->rpc->env), "peers",
-                 "connection to peer lost peer=%" PRIu64 " address=%s reason=\"%s\"", peer->node_id,
-                 rpc_client_address(client), reason->message);
+                 "lost the connection to node %" PRIu64 " peer=%" PRIu64
+                 " address=%s reason=\"%s\"",
+                 peer->node_id, peer->node_id, rpc_client_address(client), reason->message);
         stop_dialling_data(peer);
     }
     if (peer->peers->set != NULL)

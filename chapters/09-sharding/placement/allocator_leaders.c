@@ -206,7 +206,7 @@ static void attract(struct draft *draft, const struct goals *goals, struct draft
         }
         if (!busiest) break;
         tried[at] = true;
-        give_load(draft, goals, busiest, home, "the clock's node has time for them");
+        give_load(draft, goals, busiest, home, "the timestamp oracle's node has capacity");
     }
 }
 

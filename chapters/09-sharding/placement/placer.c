@@ -340,7 +340,7 @@ static void tell_asker(struct placer *placer, bool at_rest) {
     if (!placer->asker || !placer->round_is_askers) return;
     const char *news = placer->plan.step_count > 0
                            ? "ranges are being moved, merged or handed over"
-                           : "some node is silent, or some range has not settled down";
+                           : "a node is unreachable, or a range is not yet stable";
     rpc_reply(placer->asker, at_rest ? SLICE_EMPTY : slice_of_string(news));
     placer->asker = NULL;
 }

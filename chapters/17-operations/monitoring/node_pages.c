@@ -53,7 +53,7 @@ const char *node_trouble(const NodeStatus *status, struct arena *arena) {
     if (status->cluster_id == 0) return "the cluster is not formed: its nodes wait for each other";
     if (status->first_range == NODE_STATUS__REACH__UNREACHED)
         return "the nodes that hold the system range do not answer";
-    if (status->clock_is_stuck) return "no timestamp is issued: the clock's group does not commit";
+    if (status->clock_is_stuck) return "no timestamp is issued: the timestamp oracle cannot commit";
     if (status->first_range == NODE_STATUS__REACH__REACHED) return NULL;
     if (status->n_groups == 0) return "the node is opening its data";
     for (size_t i = 0; i < status->n_groups; i++)

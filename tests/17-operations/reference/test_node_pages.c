@@ -67,7 +67,7 @@ TEST("3", 0, the_probe_decides_whatever_the_other_groups_do) {
     s.status.first_range = NODE_STATUS__REACH__REACHED;
     assert_trouble(&s, "none");
     s.status.clock_is_stuck = true;
-    assert_trouble(&s, "no timestamp is issued: the clock's group does not commit");
+    assert_trouble(&s, "no timestamp is issued: the timestamp oracle cannot commit");
     arena_deinit(&s.arena);
 }
 

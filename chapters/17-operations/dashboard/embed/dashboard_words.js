@@ -32,12 +32,12 @@ const words = {
 
   health(node) {
     if (node.answered) return node.storage ?? "up";
-    return { dead: "down", suspect: "suspected" }[node.health] ?? "silent";
+    return { dead: "down", suspect: "suspected" }[node.health] ?? "unreachable";
   },
 
   // ---- ranges ----
 
-  name: (range) => (range.clock ? "The timestamp oracle" : `Range ${range.id}`),
+  name: (range) => (range.clock ? "Timestamp oracle" : `Range ${range.id}`),
   from: (range) => (range.clock ? "issues timestamps," : range.from || "first key"),
   to: (range) => (range.clock ? "holds no keys" : range.to || "last key"),
   span: (range) => `${words.from(range)} ${range.clock ? "" : "to "}${words.to(range)}`,
