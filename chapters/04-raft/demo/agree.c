@@ -31,6 +31,8 @@ struct peer {
 struct agree {
     struct env *env;
     struct raft *raft;
+    const struct raft_storage *storage; /* may be NULL */
+    struct raft_host host;
     struct raft_update update;
     bool touched;
     struct env_turn_hook hook;
@@ -111,7 +113,7 @@ static void on_raft_message(void *arg, const struct rpc_identity *from, struct s
     arena_init(&arena, RAFT_WIRE_MEMORY_BYTES);
     enum status status = raft_wire_decode(bytes, &arena, &wire);
     if (status == STATUS_OK && !raft_credible(agree->raft, &wire.message)) status = STATUS_INVALID;
-    if (status == STATUS_OK) detect_lost_log(agree->raft, &wire.message);
+    if (status == STATUS_OK && agree->storage == NULL) detect_lost_log(agree->raft, &wire.message);
     if (status == STATUS_OK)
         status =
             step(agree, (struct raft_event){.type = RAFT_EVENT_MESSAGE, .message = &wire.message},
@@ -182,26 +184,33 @@ static void answer_waiting(struct agree *agree) {
 }
 
 /* What is to be persisted counts as persisted: nothing here survives the process. */
-static void take_update(struct agree *agree) {
-    struct raft_update update = agree->update;
-    raft_update_init(&agree->update); /* sending steps the core again */
-    if (update.persist_first <= update.persist_last) {
+static void turn_in_memory(struct agree *agree, const struct raft_update *update) {
+    if (update->persist_first <= update->persist_last) {
         struct raft_entry last;
-        bool there = raft_entry_at(agree->raft, update.persist_last, &last);
+        bool there = raft_entry_at(agree->raft, update->persist_last, &last);
         assert(there);
         (void)there;
         step_surely(agree, (struct raft_event){.type = RAFT_EVENT_PERSISTED,
-                                               .index = update.persist_last,
+                                               .index = update->persist_last,
                                                .term = last.term});
     }
-    for (size_t i = 0; i < update.message_count; i++)
-        send_message(agree, &update.messages[i].message);
+    for (size_t i = 0; i < update->message_count; i++)
+        send_message(agree, &update->messages[i].message);
+    apply(agree, update->commit);
+}
+
+static void take_update(struct agree *agree) {
+    struct raft_update update = agree->update;
+    raft_update_init(&agree->update); /* sending steps the core again */
+    if (agree->storage != NULL)
+        agree->storage->turn(agree->storage->arg, &update);
+    else
+        turn_in_memory(agree, &update);
     if (update.role_changed) {
         struct raft_status status = raft_status(agree->raft);
         log_info(env_log(agree->env), "agree", "role=%s term=%" PRIu64 " leader=%" PRIu64,
                  raft_role_name(status.role), status.term, status.leader);
     }
-    apply(agree, update.commit);
     mark_reads(agree, &update);
     env_timer_start(agree->env, &agree->timer, update.deadline_ns);
     raft_update_deinit(&update);
@@ -352,6 +361,30 @@ void agree_read(struct agree *agree, agree_callback done, void *arg) {
 
 const struct raft *agree_raft(const struct agree *agree) { return agree->raft; }
 
+/* ---- raft_host.h ---------------------------------------------------------------------------- */
+
+static struct agree *agree_of(struct raft_host *host) {
+    return CONTAINER_OF(host, struct agree, host);
+}
+
+static struct slice host_get_payload(struct raft_host *host, uint64_t index) {
+    return buf_slice(&agree_of(host)->lines[index - 1]);
+}
+
+static void host_set_payload(struct raft_host *host, uint64_t index, struct slice payload) {
+    keep_payload(agree_of(host), index, payload);
+}
+
+static void host_step(struct raft_host *host, struct raft_event event) {
+    step_surely(agree_of(host), event);
+}
+
+static void host_send(struct raft_host *host, const struct raft_message *message) {
+    send_message(agree_of(host), message);
+}
+
+static void host_apply(struct raft_host *host, uint64_t index) { agree_of(host)->applied = index; }
+
 /* ---- life ----------------------------------------------------------------------------------- */
 
 static void register_methods(struct agree *agree, struct rpc_server *server) {
@@ -364,6 +397,24 @@ static void register_methods(struct agree *agree, struct rpc_server *server) {
         {.id = AGREE_METHOD__AGREE_READ, .name = "agree.read", .on_call = on_read, .arg = agree}};
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
         rpc_server_register(server, &methods[i]);
+}
+
+static enum status open_core(struct agree *agree, const struct raft_options *options,
+                             struct error *error) {
+    if (agree->storage == NULL) return raft_new(options, &agree->raft, error);
+    agree->host =
+        (struct raft_host){host_get_payload, host_set_payload, host_step, host_send, host_apply};
+    return agree->storage->open(agree->storage->arg, &agree->host, *options, &agree->raft, error);
+}
+
+static void free_memory(struct agree *agree) {
+    for (size_t i = 0; i < agree->line_count; i++)
+        buf_deinit(&agree->lines[i]);
+    mem_free(agree->lines);
+    buf_deinit(&agree->scratch);
+    raft_update_deinit(&agree->update);
+    if (agree->storage == NULL) raft_free(agree->raft);
+    mem_free(agree);
 }
 
 enum status agree_new(const struct agree_options *options, struct agree **out,
@@ -384,11 +435,14 @@ enum status agree_new(const struct agree_options *options, struct agree **out,
     for (size_t i = 0; i < options->peer_count; i++)
         voters[i] = options->peers[i].node_id;
     voters[options->peer_count] = options->node_id;
-    struct raft *raft;
-    TRY(raft_new(&raft_options, &raft, error));
     struct agree *agree = MEM_NEW(struct agree);
     agree->env = options->env;
-    agree->raft = raft;
+    agree->storage = options->storage;
+    enum status status = open_core(agree, &raft_options, error);
+    if (status != STATUS_OK) {
+        free_memory(agree);
+        return status;
+    }
     agree->node_id = options->node_id;
     agree->touched = true;
     agree->hook = (struct env_turn_hook){.callback = on_turn, .arg = agree, .order = TURN_RAFT};
@@ -417,11 +471,5 @@ void agree_free(struct agree *agree) {
         agree->waiting = waiting->next;
         answer(agree, waiting, STATUS_UNKNOWN_OUTCOME);
     }
-    for (size_t i = 0; i < agree->line_count; i++)
-        buf_deinit(&agree->lines[i]);
-    mem_free(agree->lines);
-    buf_deinit(&agree->scratch);
-    raft_update_deinit(&agree->update);
-    raft_free(agree->raft);
-    mem_free(agree);
+    free_memory(agree);
 }

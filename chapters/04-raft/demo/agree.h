@@ -10,6 +10,7 @@
 #define CAIRN_AGREE_H
 
 #include "raft.h"
+#include "raft_host.h"
 #include "rpc_client.h"
 #include "rpc_server.h"
 
@@ -29,9 +30,11 @@ struct agree_options {
     const struct agree_peer *peers; /* the other nodes; copied */
     size_t peer_count;
     bool plain; /* see struct raft_options */
+    /* NULL keeps everything in memory. Otherwise it must outlive the node. */
+    const struct raft_storage *storage;
 };
 
-/* INVALID: too many peers, or one has our number. */
+/* INVALID: too many peers, or one has our number. Also fails if the storage does not open. */
 enum status agree_new(const struct agree_options *options, struct agree **out,
                       struct error *error) MUST_CHECK;
 /* After the server: calls that are unanswered then are answered here. */
