@@ -81,7 +81,7 @@ def times(page):
 
 
 def needs_lesson(page):
-    if not page.lesson:
+    if not page.is_lesson:
         raise Trouble("this block belongs into a lesson")
 
 
@@ -143,12 +143,12 @@ def tests_in(path):
     text = read(path)
     texts = [read(header) for header in sorted(glob.glob(f"{os.path.dirname(path)}/*.h"))] + [text]
     steps = steps_named(texts)
-    found = [(match.start(), match.group(1) or steps.get(match.group(2), "0"), match.group(3))
+    found = [(match.start(), match.group(1) or steps.get(match.group(2)), match.group(3))
              for match in TEST.finditer(text)]
     for macro, tests in macros_of(texts, steps).items():
         for match in re.finditer(rf"^{macro}\(\w+,\s*(\w+)\)", text, re.M):
             found += [(match.start(), step, pattern.replace("##name", match.group(1))) for step, pattern in tests]
-    return [(int(step.split(".")[0]), name) for _, step, name in sorted(found, key=lambda test: test[0])]
+    return [(int(step.split(".")[0]), name) for _, step, name in sorted(found, key=lambda test: test[0]) if step]
 
 
 def block_tests(page, _):
@@ -209,12 +209,14 @@ def block_route(guide, _):
     rows, so_far = [], [0, 0]
     for number in ROUTE:
         pages = [Page(stop.path) for stop in route.stops().values() if stop.chapter == number and not stop.is_optional]
-        lessons = [page for page in pages if page.lesson]
-        for page in lessons:
+        lessons = [page for page in pages if page.is_lesson]
+        solutions = [Page(path) for page in lessons if (path := route.solution_to_read(page.path))]
+        for page in lessons + solutions:
             written = 0 if (number, page.lesson) in ONLY_READ else lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        rows.append((link_to(pages[0], guide, number), "<br>".join(link_to(page, guide) + remark_on(page) for page in lessons),
+        links = [link_to(page, guide) + remark_on(page) for page in lessons] or [link_to(pages[-1], guide)]
+        rows.append((link_to(pages[0], guide, number), "<br>".join(links),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)
 
@@ -239,11 +241,14 @@ def block_next(page, _):
     """The end of a page. An overview's last section is read before the lessons and after them, so it names both ways on."""
     here, following = route.stops()[page.path], route.next_stop(page.path)
     text = f"**Next: {link_to(Page(following.path), page)}.**"
-    if here.lesson and following.chapter != here.chapter and here.chapter in ROUTE:
-        text = f"Now [run the node that this chapter has built](README.md#the-new-node). {text}"
-    if not here.lesson and following.lesson and here.chapter != "final":
+    if route.new_node_after(page.path):
+        text = ("**Next: [run the node that this chapter has built](README.md#the-new-node).** "
+                f"After that: {link_to(Page(following.path), page)}.")
+    if solution := route.solution_to_read(page.path):
+        text = f"Before you go on, read [the explained solution](solutions/{os.path.basename(solution)}). {text}"
+    if here.lesson is None and following.lesson is not None and here.chapter != "final":
         after = route.next_on_route(lesson_files(page.chapter)[-1])
-        text += f" After the lessons: {link_to(Page(after.path), page)}."
+        text += f" **After the lessons: {link_to(Page(after.path), page)}.**"
     optional = [link_to(Page(stop.path), page) for stop in route.skipped_after(page.path)]
     return [text, "", f"Optional: {' · '.join(optional)}."] if optional else [text]
 

@@ -9,7 +9,6 @@ import route
 from challenge_files import find_challenge
 from chapter import source_of
 from course_map import SUBJECTS, Subject, subject_of_chapter, subject_of_stage
-from pages import lesson_files
 from project_steps import steps_of
 
 PARTS = ("Chapters", "Project", "Challenges")  # as the menu names them
@@ -33,7 +32,7 @@ def locate(page: str, sections: list[str]) -> tuple[list[str], Subject | None]:
     if match := re.match(r"(?:chapters/|exercises/)?(\d\d-[^/]+|final)/(\d+-)?", page):
         subject = subject_of_chapter(match[1])
         title = "The last chapter" if match[1] == "final" else f"Chapter {match[1][:2]}"
-        lesson = f", lesson {match[2][:-1]} of {len(lesson_files(match[1]))}" if match[2] else ""
+        lesson = f", lesson {match[1][:2]}.{match[2][:-1]}" if match[2] else ""
         if route.is_optional(page):
             lesson += " (optional)"
         return [PARTS[0], subject.name, link(page, f"{source_of(match[1])}/index.html", title) + lesson], subject

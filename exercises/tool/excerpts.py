@@ -8,7 +8,11 @@ import re
 import cfile
 from chapter import Trouble, read
 
-SPEC = re.compile(r'^([\w./-]+)(?::\s*([^"]*?))?\s*(?:"((?:\\.|[^"\\])*)"\s*\.\.\s*"((?:\\.|[^"\\])*)")?$')
+MARK = r'"(?:\\.|[^"\\])*"|\$'  # a text that a line contains, or $ for the last line
+RANGE = re.compile(rf"({MARK})(?:\s*\.\.\s*({MARK}))?")
+SPEC = re.compile(rf'^(?P<file>[\w./-]+):\s*(?P<name>[^"$]*?)\s*(?P<ranges>{RANGE.pattern}(?:\s*,\s*{RANGE.pattern})*)?'
+                  r"(?P<bare>\s+bare)?$")
+COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.S)
 FOLDERS = ("lib", "chapters", "final", "tests")
 LANGUAGES = {".c": "c", ".h": "c", ".proto": "proto"}
 
@@ -114,12 +118,37 @@ def line_starts(text):
     return [0] + [match.end() for match in re.finditer("\n", text)]
 
 
-class Excerpt:
-    """Lines first..last (from 0, last excluded) of a file."""
+@functools.lru_cache(maxsize=None)
+def lines_without_comments(path):
+    """The file's lines, with None for each line that held only a comment."""
+    def marked(match):
+        return "\0" + "\n\0" * match[0].count("\n") if match[0].startswith("/") else match[0]
 
-    def __init__(self, path, first, last):
-        self.path, self.first, self.last = path, first, last
-        self.lines = source(path).splitlines()[first:last]
+    def stripped(line):
+        return re.sub(r"\0 *", "", re.sub(r" *\0(?=[,;)])", "", line)).rstrip() or None
+
+    lines = COMMENT_OR_LITERAL.sub(marked, source(path)).splitlines()
+    return [stripped(line) if "\0" in line else line for line in lines]
+
+
+class Excerpt:
+    """Ranges of a file's lines, each (first, last): from 0, last excluded."""
+
+    def __init__(self, path, ranges, bare):
+        self.path, self.ranges, self.first = path, ranges, ranges[0][0]
+        lines = lines_without_comments(path) if bare else source(path).splitlines()
+        shown, end = [], self.first
+        for first, last in ranges:
+            omitted = next(filter(None, lines[end:first]), None)
+            shown += [re.match(r"\s*", omitted)[0] + "/* ... */"] if omitted else lines[end:first]
+            shown += lines[first:last]
+            end = last
+        if bare:
+            text = "\n".join(line for line in shown if line is not None)
+            shown = re.sub(r"\n{3,}", "\n\n", text).strip("\n").splitlines()
+        if not shown:
+            raise Trouble(f"nothing is left of this excerpt of {path} without its comments")
+        self.lines = shown
 
     @property
     def language(self):
@@ -157,15 +186,23 @@ def range_of_item(path, name):
     return comment_above(text.splitlines(), first), last
 
 
-def narrowed(path, first, last, begin, end):
+def line_with(path, mark, first, last):
+    """The first of the lines first..last that a MARK matches."""
     lines = source(path).splitlines()
-    opened = next((i for i in range(first, last) if begin in lines[i]), None)
-    if opened is None:
-        raise Trouble(f"no line of the excerpt in {path} holds \"{begin}\"")
-    closed = next((i for i in range(opened, last) if end in lines[i]), None)
-    if closed is None:
-        raise Trouble(f"no line behind \"{begin}\" in {path} holds \"{end}\"")
-    return opened, closed + 1
+    for number in range(first, last):
+        if number == last - 1 if mark == "$" else unquoted(mark[1:-1]) in lines[number]:
+            return number
+    raise Trouble(f"no line of the excerpt in {path} holds {mark}, from line {first + 1} on")
+
+
+def narrowed(path, first, last, ranges):
+    """Each range is searched for after the previous one."""
+    found = []
+    for begin, end in RANGE.findall(ranges):
+        opened = line_with(path, begin, first, last)
+        first = line_with(path, end or begin, opened, last) + 1
+        found.append((opened, first))
+    return found
 
 
 def unquoted(text):
@@ -175,17 +212,16 @@ def unquoted(text):
 def find(spec):
     """The excerpt that a comment names; Trouble says what is wrong with it."""
     parsed = SPEC.match(spec)
-    if not parsed or not (parsed.group(2) or parsed.group(3) is not None):
-        raise Trouble(f"`{spec}` is not FILE:NAME, FILE:NAME \"first\" .. \"last\" or FILE:\"first\" .. \"last\"")
-    file, name, begin, end = parsed.groups()
-    path = find_file(file)
+    if not parsed or not (parsed["name"] or parsed["ranges"]):
+        raise Trouble(f"`{spec}` is not FILE:NAME, FILE:NAME RANGES or FILE:RANGES, with an optional `bare` at the end; "
+                      'RANGES is a list such as "first" .. "last", "one line", $')
+    path, name = find_file(parsed["file"]), parsed["name"]
     if name:
         first, last = range_of_item(path, name.strip())
     else:
         first, last = 0, len(source(path).splitlines())
-    if begin is not None:
-        first, last = narrowed(path, first, last, unquoted(begin), unquoted(end))
-    return Excerpt(path, first, last)
+    ranges = narrowed(path, first, last, parsed["ranges"]) if parsed["ranges"] else [(first, last)]
+    return Excerpt(path, ranges, bool(parsed["bare"]))
 
 
 def excerpts_of(page):

@@ -36,6 +36,7 @@ import subprocess
 import cfile
 import cycle
 import grading
+import learner
 from chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
 from overlay import Overlay, build
 
@@ -348,21 +349,19 @@ def shoot(chapter, program, folder, steps, seed=1, **environment):
 
 def completed(chapter, step, sources):
     """The learner's files, with the reference's functions for later steps and for those that are not written yet."""
-    texts = {name: read(path) for name, path in sources.items()}
-    for hole in chapter.holes:
-        function = cfile.functions(texts.get(hole.file, "")).get(hole.function)
-        if function and (hole.step > step or 'TODO("' in function.text):
-            texts[hole.file] = cfile.splice(texts[hole.file], hole.function, chapter.solution(hole), hole.file)
-    paths = {name: f"{WORK}/film/{chapter.name}/src/{name}" for name in texts}
-    for name, text in texts.items():
-        write(paths[name], text)
+    paths = {name: f"{WORK}/film/{chapter.name}/src/{name}" for name in sources if name not in chapter.hidden_files(step)}
+    for name, path in paths.items():
+        text = read(sources[name])
+        holes = [hole for hole in chapter.holes if hole.file == name and (function := cfile.functions(text).get(hole.function))
+                 and (hole.step > step or 'TODO("' in function.text)]
+        write(path, learner.with_solutions(chapter, name, text, holes))
     return paths
 
 
 def search(shown, red, sources):
     """A short history in which the learner's code, up to the step of this test, violates a safety property; or None."""
     chapter, suite = shown.chapter, suite_of(shown.chapter)
-    if not suite:
+    if not suite or shown.step == 0:  # the histories do not run through a lesson 0
         return None
     later = sorted({test.step for test in grading.tests_of(chapter, suites=[suite]) if test.step > shown.step})
     own = [shown.step, *(test.step for test in red if test.suite == suite and not test.todo)]
@@ -370,7 +369,7 @@ def search(shown, red, sources):
         files = completed(chapter, shown.step, sources)
         program = Overlay(f"film/{chapter.name}", {chapter.name: files}, "plain").link(f"tests/{suite}")
     except (Trouble, cfile.NotFound):  # the learner has changed a helper that the reference's functions need
-        program = Overlay(f"film/{chapter.name}", {chapter.name: sources}, "plain").link(f"tests/{suite}")
+        program = Overlay(f"film/{chapter.name}", {chapter.name: sources}, "plain").link(f"tests/{suite}", chapter.hidden_files(shown.step))
     folder = f"{WORK}/films/{chapter.name}"
     return (shoot(chapter, program, folder, own, shown.seed, CAIRN_SEEDS=str(SEEDS))
             or shoot(chapter, program, folder, later[:LATER_SEARCHES], shown.seed, CAIRN_SEEDS=str(LATER_SEEDS)))

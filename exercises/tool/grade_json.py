@@ -5,6 +5,7 @@ from typing import Any
 import cfile
 import grade
 import grading
+import learner
 from chapter import Chapter, Trouble
 
 
@@ -23,7 +24,7 @@ def main(chapter: Chapter, given: dict[str, str]) -> int:
     if given.get("STACK") or given.get("TRACE"):
         raise Trouble("JSON=1 cannot be combined with STACK or TRACE")
     seeds = grade.seeds_of(given)
-    only = chapter.step(given["STEP"]) if given.get("STEP") else None
+    only = grade.steps_asked_for(chapter, given)
     tests: list[grading.Test] = []
     error = None
     try:
@@ -33,6 +34,9 @@ def main(chapter: Chapter, given: dict[str, str]) -> int:
     steps = sorted({test.step for test in tests})
     for step in steps:  # separately, so that tests which hang in one step do not cancel those of the next
         grading.run_all([test for test in tests if test.step == step])
+    excused = learner.excused_steps(chapter, set(steps) - {test.step for test in tests if not test.passed})
+    steps = [step for step in steps if step not in excused]
+    tests = [test for test in tests if test.step in steps]
     passed = bool(tests) and all(test.passed for test in tests)
     print(json.dumps({"chapter": chapter.name, "seeds": seeds, "passed": passed, "error": error,
                       "steps": [summary_of(step, tests) for step in steps],

@@ -1,4 +1,4 @@
-"""`make lessons [CH=01] [LESSON=2] [PAGE=README.md]` fills in what pages quote; `check` is what
+"""`make lessons [CH=01] [LESSON=2] [PAGE=README.md] [TRANSCRIPTS=0]` fills in what pages quote; `check` is what
 tests/lessons/run asks, and writes nothing."""
 import os
 import re
@@ -15,7 +15,7 @@ import owners
 import rules
 import transcripts
 import verdicts
-from chapter import BUILD, MAKE, Chapter, Trouble, names, with_holes, write
+from chapter import BUILD, MAKE, Chapter, Trouble, named, names, with_holes, write
 from overlay import plain_environment
 from pages import Complaint, Page, all_pages, lessons_of, solutions_of, tracked_files
 from terminal import MORE, SHELL
@@ -109,7 +109,7 @@ class Result:
         self.cached = False
 
 
-def fill(path, files, asked_for=False):
+def fill(path, files, asked_for=False, with_transcripts=True):
     """Brings a page up to date: excerpts first, they may move the transcripts' lines; blocks last."""
     page = Page(path)
     page = rewritten(page, excerpts.edits(page))
@@ -118,7 +118,7 @@ def fill(path, files, asked_for=False):
     reason = why_not_run(page, asked_for)
     if reason:
         print(f"  skipped    transcripts of {path} ({reason})")
-    elif has_transcripts(page):
+    elif with_transcripts and has_transcripts(page):
         known = len(page.complaints)
         result.parts, result.seconds, result.slow = run_transcripts(page, files)
         refused = page.complaints[known:]
@@ -182,16 +182,14 @@ def pages_of(chapter, lesson, page):
         return all_pages()
     if chapter == "final":
         return [path for path in all_pages() if path.startswith(("final/", "exercises/final/"))]
-    known = [name for name in names() if chapter in (name, name[:2])]
-    if not known:
-        raise Trouble("name a chapter, one of: " + " ".join("CH=" + name[:2] for name in names()))
+    name = named(chapter)
     if lesson:
-        found = [page.path for page in lessons_of(known[0]) + solutions_of(known[0])
+        found = [page.path for page in lessons_of(name) + solutions_of(name)
                  if lesson in (str(page.lesson), str(page.solution))]
         if not found:
-            raise Trouble(f"chapter {known[0]} has no lesson {lesson}")
+            raise Trouble(f"chapter {name} has no lesson {lesson}")
         return found
-    return [path for path in all_pages() if path.startswith((f"chapters/{known[0]}/", f"exercises/{known[0]}/"))]
+    return [path for path in all_pages() if path.startswith((f"chapters/{name}/", f"exercises/{name}/"))]
 
 
 def each(function, paths, **more):
@@ -222,25 +220,25 @@ def symbol_complaints(chapters):
     return found
 
 
-def main(chapter, lesson, page):
+def main(chapter, lesson, page, with_transcripts=True):
     paths = pages_of(chapter, lesson, page)
-    if any(has_transcripts(page) or page.blocks for page in map(Page, paths)):
+    if with_transcripts and any(has_transcripts(page) or page.blocks for page in map(Page, paths)):
         built(paths)
     before = {path: Page(path).text for path in paths}
-    results = each(fill, paths, asked_for=bool(page))
+    results = each(fill, paths, asked_for=bool(page), with_transcripts=with_transcripts)
     complaints = []
     for path, result in zip(paths, results):
         changed = Page(path).text != before[path]
-        if changed or result.seconds or result.page.lesson:
+        if changed or result.seconds or result.page.is_lesson:
             took = f"  ({result.seconds:.1f} s)" if result.seconds else ""
             size = ""
-            if result.page.lesson:
+            if result.page.is_lesson:
                 size = f"  {result.page.words} words, {blocks.excerpt_lines(result.page)} lines"
             print(f"  {'filled in' if changed else 'as it is '}  {path}{took}{size}")
         complaints += result.page.complaints
-    if not lesson and not page:
-        complaints += symbol_complaints(sorted({page.chapter for page in map(Page, paths) if page.lesson}))
+    if with_transcripts and not lesson and not page:
+        complaints += symbol_complaints(sorted({page.chapter for page in map(Page, paths) if page.is_lesson}))
     for complaint in complaints:
         print(complaint)
-    print(f"{len(paths)} pages, {len(complaints)} complaints")
+    print(f"{len(paths)} pages, {len(complaints)} complaints" + ("" if with_transcripts else "; transcripts and symbols were not checked"))
     return 1 if complaints else 0

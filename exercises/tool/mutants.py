@@ -127,9 +127,7 @@ class Patch:
 
     def shown(self, overlay, steps):
         """The sentence of the test that a learner is shown, once it says what it should; "" if none is red."""
-        tests = [test for test in grading.tests_of(self.chapter) if test.step in steps]
-        for test in tests:
-            test.program = overlay.link(f"tests/{test.suite}")
+        tests = overlay.adopt([test for test in grading.tests_of(self.chapter) if test.step in steps])
         red = [test for test in grading.run_all(tests) if not test.passed]
         if not red:
             return ""
@@ -145,6 +143,8 @@ class Patch:
         tests = sorted(grading.tests_of(self.chapter, suites=self.suites),
                        key=lambda test: (test.sentence != self.killer, test.step not in steps))
         for test in tests:
+            if self.graded and self.chapter.hidden_files(test.step).issuperset(self.files):
+                continue  # the grader runs this test on the reference's files
             test.program = overlay.link(f"tests/{test.suite}")
             test.run()
             if not test.passed:

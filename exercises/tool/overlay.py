@@ -227,7 +227,8 @@ class Overlay:
     def link_now(self, program, hidden):
         words = self.objects_of(remembered(f"lists/{program}"), hidden)
         command = [*remembered("lists/link"), *(CHECKED_LINK if self.checked else [])]
-        path = f"{self.folder}/without-{len(hidden)}/{program}" if hidden else f"{self.folder}/{program}"
+        variant = hashlib.sha256(" ".join(sorted(hidden)).encode()).hexdigest()[:8]
+        path = f"{self.folder}/without-{variant}/{program}" if hidden else f"{self.folder}/{program}"
         key = hashlib.sha256(" ".join([*command, *words]).encode())
         for word in words:
             if word.endswith(".o"):
@@ -245,8 +246,10 @@ class Overlay:
         return path
 
     def adopt(self, tests):
-        """Has the tests run on the overlay's objects. Only the suites that hold them are linked."""
-        wanted = [(f"tests/{test.suite}", test.chapter.hidden_files(test.step)) for test in tests]
+        """Has one chapter's tests run on the overlay's objects. Only the suites that hold them are linked."""
+        own = {name for files in self.sources.values() for name in files}
+        hidden = {step: tests[0].chapter.hidden_files(step) & own for step in {test.step for test in tests}}
+        wanted = [(f"tests/{test.suite}", hidden[test.step]) for test in tests]
         with ThreadPoolExecutor(max_workers=CORES) as pool:
             list(pool.map(lambda program: self.link(*program), dict.fromkeys(wanted)))
         for test, program in zip(tests, wanted):

@@ -35,7 +35,7 @@ def quoted(chapter):
     """The lowest lesson that quotes each file, itself or on the page of its solution, in the order of first mention."""
     found = {}
     for page in lessons_of(chapter) + solutions_of(chapter):
-        lesson = page.lesson or page.solution
+        lesson = page.step
         for code in page.codes:
             try:
                 path = excerpts.find_file(code.text.split(":")[0].strip())

@@ -16,8 +16,8 @@ BLOCK_OPEN = re.compile(r"^<!-- *table: *(\w+) *(.*?) *-->$")
 BLOCK_CLOSE = re.compile(r"^<!-- *end *-->$")
 SETUP = re.compile(r"^<!-- *setup *-->\n\n((?:    .*\n)+)", re.M)
 HEADING = re.compile(r"^(#{1,6}) +(.*?) *#* *$")
-LESSON_FILE = re.compile(r"^chapters/([0-9][0-9]-[^/]+)/([1-9][0-9]*)-[^/]+\.md$")
-SOLUTION_FILE = re.compile(r"^(?:chapters/)?([0-9][0-9]-[^/]+|final)/solutions/([1-9][0-9]*)-[^/]+\.md$")
+LESSON_FILE = re.compile(r"^chapters/([0-9][0-9]-[^/]+)/([0-9]+)-[^/]+\.md$")
+SOLUTION_FILE = re.compile(r"^(?:chapters/)?([0-9][0-9]-[^/]+|final)/solutions/([0-9]+)-[^/]+\.md$")
 
 
 class Complaint:
@@ -77,12 +77,20 @@ class Page:
             self.lesson = 1
 
     @property
+    def is_lesson(self):
+        return self.lesson is not None
+
+    @property
+    def step(self):
+        """The number of a lesson or of its solution, which may be 0. None for other pages."""
+        return self.lesson if self.is_lesson else self.solution
+
+    @property
     def mend(self):
         """The command that fills this page in."""
         if self.chapter in (None, "final"):
             return f"make lessons PAGE={self.path}"
-        step = self.lesson or self.solution
-        return f"make lessons CH={self.chapter[:2]}" + (f" LESSON={step}" if step else "")
+        return f"make lessons CH={self.chapter[:2]}" + (f" LESSON={self.step}" if self.step is not None else "")
 
     def complain(self, line, text, mend=True):
         self.complaints.append(Complaint(self.path, line, text, self.mend, mend))
@@ -166,7 +174,7 @@ class Page:
 
 def lesson_files(chapter):
     """Paths of a chapter's lesson files, by number."""
-    found = [path for path in glob.glob(f"chapters/{chapter}/[1-9]*-*.md") if LESSON_FILE.match(path)]
+    found = [path for path in glob.glob(f"chapters/{chapter}/[0-9]*-*.md") if LESSON_FILE.match(path)]
     return sorted(found, key=lambda path: int(LESSON_FILE.match(path).group(2)))
 
 
@@ -175,7 +183,7 @@ def lessons_of(chapter):
     pages = [Page(path) for path in lesson_files(chapter)]
     overview = f"chapters/{chapter}/README.md"
     if not pages and os.path.exists(overview):
-        pages = [page for page in [Page(overview)] if page.lesson]
+        pages = [page for page in [Page(overview)] if page.is_lesson]
     return pages
 
 

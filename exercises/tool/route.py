@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import os
 from typing import NamedTuple
 
 from chapter import FINAL_LESSON, names
@@ -26,9 +27,10 @@ def stops() -> dict[str, Stop]:
     for name in names():
         number = name[:2]
         found.append(Stop(f"chapters/{name}/README.md", number, None, number not in ROUTE))
-        for lesson, path in enumerate(lesson_files(name), 1):
+        for path in lesson_files(name):
+            lesson = int(os.path.basename(path).partition("-")[0])
             found.append(Stop(path, number, lesson, lesson not in ROUTE.get(number, [])))
-    found += [Stop("final/README.md", "final", None, False), Stop(FINAL_LESSON, "final", 1, False),
+    found += [Stop("final/README.md", "final", None, False), Stop(FINAL_LESSON, "final", 1, 1 not in ROUTE["final"]),
               Stop(LAST_PAGE, "final", None, False)]
     return {stop.path: stop for stop in found}
 
@@ -52,6 +54,20 @@ def next_stop(path: str) -> Stop:
     if is_optional(path) and following.chapter == stops()[path].chapter:
         return following
     return next_on_route(path)
+
+
+def new_node_after(path: str) -> str | None:
+    """The last section of the chapter's overview, if the reader leaves a chapter of the route after this lesson."""
+    here = stops()[path]
+    if here.lesson is None or here.chapter not in ROUTE or next_stop(path).chapter == here.chapter:
+        return None
+    return f"{os.path.dirname(path)}/README.md#the-new-node"
+
+
+def solution_to_read(path: str) -> str | None:
+    """The solution of a lesson 0 shows a whole module, and is part of the route."""
+    folder, name = os.path.split(path)
+    return f"{folder}/solutions/{name}" if stops()[path].lesson == 0 else None
 
 
 def skipped_after(path: str) -> list[Stop]:

@@ -22,7 +22,7 @@ WORDS = (1200, 2200)
 EXCERPT_LINES_MAX = 400
 CONTRACT_EXCERPTS_MAX = 5  # of a lesson whose solution has a page
 WALK = "One way to write it"
-SOLUTION_LINK = re.compile(r"\]\(solutions/([1-9][0-9]*)-[^)/]+\.md\)")
+SOLUTION_LINK = re.compile(r"\]\(solutions/([0-9]+)-[^)/]+\.md\)")
 # What every reader of C knows.
 KNOWN = set("assert memcpy memmove memset memcmp strlen sizeof UINT64_MAX UINT32_MAX SIZE_MAX NULL".split())
 WANTED_BLOCKS = {"What you will be able to do": "time", "The contract": "holes", "Your turn": "tests"}
@@ -36,14 +36,14 @@ def check(page):
     check_overview(page)
     check_programs_are_built(page)
     check_predictions(page)
-    if page.lesson:
+    if page.is_lesson:
         check_sections(page)
         check_size(page)
         check_secrets(page)
         check_tasks(page)
         if has_solution(page):
             check_names_needed(page)
-    if page.solution:
+    if page.solution is not None:
         check_solution(page)
     if not page.chapter:
         check_names(page)
@@ -108,7 +108,7 @@ def check_programs_are_built(page):
 
 def check_overview(page):
     """A chapter with lesson files names them, and its core files, in generated blocks."""
-    if page.lesson or page.path != f"chapters/{page.chapter}/README.md" or not lesson_files(page.chapter):
+    if page.is_lesson or page.path != f"chapters/{page.chapter}/README.md" or not lesson_files(page.chapter):
         return
     for name in ("lessons", "reading"):
         if name not in [block.name for block in page.blocks]:
@@ -285,6 +285,6 @@ def check_secrets(page):
         except (Trouble, cfile.NotFound):
             continue
         for function, first, last in hidden.get(excerpt.path, []):
-            if excerpt.first <= last and excerpt.last > first:
+            if any(begin <= last and end > first for begin, end in excerpt.ranges):
                 page.complain(code.line, f"this excerpt shows {function}, which `holes` names, before "
                               f"`## {WALK}`; quote its prototype", mend=False)
