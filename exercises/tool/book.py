@@ -27,7 +27,7 @@ import book_sources
 import layout
 import recording
 import route
-from chapter import Trouble
+from chapter import Chapter, Trouble, with_holes
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, "build")
@@ -117,8 +117,11 @@ def footer_links(page):
                    "previous_page": next((path for path in stops if route.next_stop(path).path == page), None)}
     else:
         return {}
-    return {"footer": {name: {"url": book_search.address_of(path), "title": book_nav.chapter_title(title_of(path))}
-                       for name, path in targets.items() if path}}
+    links = {name: {"url": book_search.address_of(path), "title": book_nav.chapter_title(title_of(path))}
+             for name, path in targets.items() if path}
+    if page in route.stops() and (new_node := route.new_node_after(page)):
+        links["next_page"] = {"url": new_node.replace("README.md", "index.html"), "title": "The new node"}
+    return {"footer": links}
 
 
 def front_matter(settings):
@@ -143,7 +146,8 @@ class Book:
         self.live = live  # with the database itself on its pages
         self.pages = written_pages()
         self.made = {}  # page made for a folder or a film: its text
-        self.linked_sources = set()
+        self.linked_sources = {}  # path: its text
+        self.exercises = {chapter.path(file): chapter for chapter in map(Chapter, with_holes()) for file in chapter.files}
         self.broken = []  # (page, link)
         self.sources = {}  # name: the files of that name
         for top in ("lib", "chapters", "final"):
@@ -172,14 +176,26 @@ class Book:
         return self.source_page(goal)
 
     def source_page(self, path):
-        self.linked_sources.add(path)
+        self.linked_sources[path] = read(path)
         return path + ".html"
 
-    def source_named(self, name, folder):
-        """The page of the file of that name: the folder's own, or else the only one there is. None: there is none."""
+    def stub_page(self, path):
+        """The file as `make start` creates it."""
+        chapter, name = self.exercises[path], os.path.basename(path)
+        stub = f"{chapter.exercise}/src/{name}"
+        if stub not in self.linked_sources:
+            self.linked_sources[stub] = chapter.skeleton(name)
+        return stub + ".html"
+
+    def source_named(self, name, page):
+        """The page of the file of that name: the folder's own, or else the only one there is. None: there is none.
+        On a page that sets a task, a file with holes is shown without their solutions."""
         found = self.sources.get(name, [])
-        found = [path for path in found if layout.layer_of(path) == folder] or found
-        return self.source_page(found[0]) if len(found) == 1 else None
+        found = [path for path in found if layout.layer_of(path) == os.path.dirname(page)] or found
+        if len(found) != 1:
+            return None
+        sets_task = page in route.stops() or page.startswith("exercises/") or page.endswith("/lab.md")
+        return self.stub_page(found[0]) if sets_task and found[0] in self.exercises else self.source_page(found[0])
 
     def folder_page(self, path):
         name = os.path.join(path, "README.md")
@@ -330,7 +346,7 @@ def build(docs, site, book, progress=lambda text: None):
     progress("checking links")
     problems = book_check.problems(site)
     progress(f"adding {len(book.linked_sources)} source files")
-    book_sources.write_pages(Path(ROOT), Path(site), book.linked_sources)
+    book_sources.write_pages(Path(site), book.linked_sources)
     return warnings + problems
 
 

@@ -6,6 +6,7 @@ from typing import Union
 
 import route
 from challenge_files import all_challenges
+from chapter import FINAL_LESSON
 from course_map import ROUTE
 
 # As in mkdocs.yml: a page that its section's title links to, a titled page, or a titled section.
@@ -83,7 +84,8 @@ class Navigation:
     def chapters(self) -> list[Entry]:
         names = sorted({page.split("/")[1] for page in self.unplaced if re.match(r"(chapters|exercises)/\d\d-", page)})
         last = self.titled(route.LAST_PAGE)
-        final: list[Entry] = [*self.take("final/README.md"), *self.titled("final/(?!docs/).*"),
+        final: list[Entry] = [*self.take("final/README.md"), *map(self.lesson, self.take(FINAL_LESSON)),
+                              *self.titled("final/(?!docs/).*"),
                               *self.titled("exercises/final/README.md", "Exercise"),
                               *self.titled("exercises/final/hints.md", "Hints"), *last]
         # The theme makes a section's first README its title, so the warm-up needs a section of its own.

@@ -170,7 +170,7 @@ class Page:
         """A span of code in the text; one that names a source file leads to it."""
         if self.path.startswith("exercises/project/"):
             return span  # its wal.c is not a chapter's
-        goal = None if line.startswith("#") else self.book.source_named(span.strip("`"), os.path.dirname(self.path))
+        goal = None if line.startswith("#") else self.book.source_named(span.strip("`"), self.path)
         return f"[{span}]({os.path.relpath(goal, os.path.dirname(self.path) or '.')})" if goal else span
 
     def linked(self, text):

@@ -21,9 +21,9 @@ def page_of(frame: str, path: str, text: str) -> str:
     return moved.replace("SOURCE_PATH", html.escape(path)).replace("SOURCE_TEXT", code)
 
 
-def write_pages(root: Path, site: Path, paths: set[str]) -> None:
+def write_pages(site: Path, texts: dict[str, str]) -> None:
     frame_path = site / f"{FRAME}.html"
     frame = re.sub(r"\n\s+", "\n", frame_path.read_text("utf-8"))
     frame_path.unlink()
-    for path in paths:
-        (site / f"{path}.html").write_text(page_of(frame, path, (root / path).read_text("utf-8")), "utf-8")
+    for path, text in texts.items():
+        (site / f"{path}.html").write_text(page_of(frame, path, text), "utf-8")

@@ -140,7 +140,9 @@ def run_tests(part, sources):
     count = 0
     for suite in part.suites:
         chapter = Chapter(os.path.dirname(suite).split("/")[0], names)
-        tests = overlay.adopt(grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}"))
+        tests = grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}")
+        for test in tests:  # unlike in a lesson, no file is hidden
+            test.program = overlay.link(f"tests/{suite}")
         red = first_red(tests)
         if red:
             return count, [f"gets through the simulator, but fails a test: {red.sentence}", *why_red(red),

@@ -1,4 +1,4 @@
-"""`make progress`: the map of the course on one screen, with what has passed, and one next action."""
+"""`make progress`: what has passed on the short route, or with ALL=1 in the whole course, and one next action."""
 from __future__ import annotations
 
 import itertools
@@ -14,12 +14,13 @@ import warmup
 from challenge_files import Challenge, all_challenges
 from challenge_score import show
 from chapter import Chapter, with_holes
-from course_map import ONLY_READ, SUBJECTS, Subject, route_exercises, subject_of_chapter
+from course_map import ROUTE, SUBJECTS, Subject, route_exercises, subject_of_chapter
 from lab_files import LABS
 from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
 PASSED, OPEN, OPTIONAL, TAKEN, EDITED = "#", ".", "-", "s", "~"
-WIDTHS = (13, 31, 8, 28)  # of the columns
+STATES = {PASSED: "passed", TAKEN: "solution taken", EDITED: "edited after passing", OPEN: "to do"}
+WIDTHS = (13, 32, 8, 28)  # of the columns
 NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
@@ -32,11 +33,16 @@ def stage_marks(stage: int) -> str:
     return "".join(PASSED if step.number in done else OPEN for step in project_steps.steps_of(stage))
 
 
+def route_steps(chapter: Chapter) -> list[int]:
+    excused = learner.excused_steps(chapter, learner.passed_steps(chapter))
+    return [step for step in route_exercises(chapter.number) if step not in excused]
+
+
 def lesson_marks(chapter: Chapter) -> str:
     marks = learner.load_marks(chapter)
     states = {PASSED: learner.passed_steps(chapter), EDITED: marks.get("passed", {}).get("steps", []),
               TAKEN: set(marks.get("seen", [])) - learner.unwritten_steps(chapter),
-              OPEN: route_exercises(chapter.number), OPTIONAL: chapter.steps}
+              OPEN: route_steps(chapter), OPTIONAL: chapter.steps}
     return "".join(next(mark for mark, steps in states.items() if step in steps) for step in chapter.steps)
 
 
@@ -101,28 +107,30 @@ def project_actions() -> Iterator[str]:
                        f"then make project STAGE={stage} STEP={step.number}")
 
 
-def pages_to_read(chapter: Chapter, step: int) -> list[str]:
-    """A chapter's first lesson follows its overview, and any lesson before that which the route only reads."""
-    pages = [chapter.lesson(step)]
-    if step == chapter.steps[0]:
-        overview = f"{chapter.source}/README.md"
-        only_read = [Chapter(number).lesson(lesson) for number, lesson in ONLY_READ]
-        before = [page for page in only_read if route.next_on_route(page).path == overview]
-        pages = [*before, overview, *pages]
-    return list(dict.fromkeys(pages))
+def pages_to_read(page: str) -> str:
+    """The page, after the overviews and read-only lessons that lie between it and the previous exercise."""
+    exercises = {Chapter(number).lesson(step) for number in ROUTE for step in route_exercises(number)}
+    here, pages = route.stops()[page], [page]
+    stops = list(route.stops().values())
+    for stop in reversed(stops[1:stops.index(here)]):
+        if stop.path in exercises or here.is_optional and (stop.lesson is not None or stop.chapter != here.chapter):
+            break
+        if stop.is_optional == here.is_optional:
+            pages.insert(0, stop.path)
+    return "read " + "\n and ".join(pages)
 
 
 def lesson_actions(chapter: Chapter, steps: list[int]) -> Iterator[str]:
     command = "grade" if os.path.isdir(chapter.learner) else "start"
     for step, mark in zip(chapter.steps, lesson_marks(chapter)):
         if step in steps and mark not in (PASSED, TAKEN):
-            pages = "\n and ".join(pages_to_read(chapter, step))
-            yield f"{chapter.in_words(step)}\nread {pages}\nthen make {command} CH={chapter.number} LESSON={step}"
+            pages = pages_to_read(chapter.lesson(step))
+            yield f"{chapter.in_words(step)}\n{pages}\nthen make {command} CH={chapter.number} LESSON={step}"
 
 
 def route_actions(chapters: list[Chapter]) -> Iterator[str]:
     for chapter in chapters:
-        yield from lesson_actions(chapter, route_exercises(chapter.number))
+        yield from lesson_actions(chapter, route_steps(chapter))
 
 
 def challenge_actions(challenges: list[Challenge]) -> Iterator[str]:
@@ -161,13 +169,31 @@ def actions(chapters: list[Chapter]) -> Iterator[str]:
         yield from project_actions()
         yield from challenge_actions(all_challenges())
     if chapters:
-        yield f"run your database\nread {route.LAST_PAGE}\nthen make run MINE=1"
+        yield f"run your database\n{pages_to_read(route.LAST_PAGE)}\nthen make run MINE=1"
     else:
         yield "run your database\nmake project-run STAGE=7"
 
 
-def main() -> None:
-    chapters = [Chapter(name) for name in with_holes()]
+def route_marks(chapters: list[Chapter]) -> dict[str, str]:
+    """The mark of each exercise on the short route, by its number, such as "01.2"."""
+    return {f"{chapter.number}.{step}": mark for chapter in chapters
+            for step, mark in zip(chapter.steps, lesson_marks(chapter))
+            if step in route_exercises(chapter.number) and mark != OPTIONAL}
+
+
+def print_route(marks: dict[str, str]) -> None:
+    print(f"The short route: {list(marks.values()).count(PASSED)} of {len(marks)} exercises passed\n")
+    for subject in SUBJECTS:
+        title = subject.name
+        for mark, words in STATES.items():
+            lessons = [lesson for lesson in marks if marks[lesson] == mark and lesson[:2] in subject.chapters]
+            if lessons:
+                print(f"  {title:<14}{words}: {' '.join(lessons)}")
+                title = ""
+    print("\nOptional lessons, labs, the project and challenges: make progress ALL=1")
+
+
+def print_everything(chapters: list[Chapter]) -> None:
     print("\n".join(table(chapters)))
     if chapters:
         print('One mark for each lesson, step or target. In brackets: "Design it yourself".')
@@ -179,4 +205,13 @@ def main() -> None:
     graded = [mark["files"] for kind in ("stages", "challenges") for mark in marks.get(kind, {}).values()]
     if graded and project_steps.fingerprint() not in graded:
         print("Your own database was edited since it was last graded.")
+
+
+def main(everything: bool) -> None:
+    """A learner who has begun the project always sees everything."""
+    chapters = [Chapter(name) for name in with_holes()]
+    if everything or not chapters or changed_at(project_steps.SOURCES, project_steps.MARKS):
+        print_everything(chapters)
+    else:
+        print_route(route_marks(chapters))
     print("\nNext: " + next(actions(chapters)).replace("\n", "\n      "))

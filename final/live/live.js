@@ -101,8 +101,10 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.story = make("p", { class: "story", role: "status" }, "The nodes are starting …");
       this.pace = make("button", { class: "pace", type: "button", "aria-pressed": "false", onclick: () => this.toggleSlow() }, "Slow motion");
       this.table = make("table", { class: "view", hidden: true });
-      const key = make("p", { class: "key" }, "A stone is a log entry, coloured by its term and hollow until it is committed. The flag marks the leader. ",
-        this.labelled ? "Time slows down for labelled messages." : "Dots are messages.");
+      const stones = document.querySelector(".cover") // the front page assumes no knowledge of Raft
+        ? "Each pile is one machine's copy of the data, and each stone is a change. The flag marks the leader, which puts the changes in order. "
+        : "A stone is a log entry, coloured by its term and hollow until it is committed. The flag marks the leader. ";
+      const key = make("p", { class: "key" }, stones, this.labelled ? "Time slows down for labelled messages." : "Dots are messages.");
       this.stage = make("div", { class: "stage" }, make("div", { class: "caption" }, this.story, this.pace), nodes, this.links, this.table, key);
       this.say = make("p", {});
       this.go = make("button", { class: "go", type: "button", onclick: () => this.nextStep() }, "…");
