@@ -16,6 +16,7 @@
 #include "naive_log.h"
 #include "prompt.h"
 #include "shell.h"
+#include "wal_dump.h"
 
 enum { FILL_MAX = 10000000, FILL_VALUE_BYTES = 100, FAULT_SEED = 1 };
 
@@ -216,7 +217,16 @@ static enum status set_fault(void *arg, const struct slice *words, struct error 
     return STATUS_OK;
 }
 
+static enum status records(void *arg, const struct slice *words, struct error *error) {
+    struct node *node = arg;
+    (void)words;
+    if (node->kind != STORE_DURABLE)
+        return error_set(error, STATUS_UNSUPPORTED, "this store has no write-ahead log");
+    return wal_dump(node->env, node->options.dir, error);
+}
+
 static const struct prompt_command commands[] = {
+    {"records", 1, 1, records, WAL_DUMP_USAGE},
     {"fill", 2, 3, fill, "fill COUNT [BATCH]   COUNT writes, a commit for every BATCH of them"},
     {"crash", 2, 2, crash,
      "crash HOW            crash and restart; HOW is kill (loses nothing),\n"
@@ -277,7 +287,7 @@ static int run_node(struct node *node) {
 }
 
 int main(int argc, char **argv) {
-    if (shell_is_requested(argc, argv)) return shell_main(&wal_layer, argc, argv);
+    if (shell_is_requested(argc, argv)) return shell_main(&wal_records_layer, argc, argv);
     struct node node = {.options.dir = DATA_DEFAULT};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0) return usage(stdout, 0);

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "buf.h"
@@ -19,6 +20,9 @@ static struct {
     char prompt[64];
     struct buf line;
 } editor;
+
+const char *line_editor_help_heading =
+    "This is a prompt for the lessons. Chapter NN's database has its own: make run CH=NN";
 
 bool line_editor_is_interactive(void) { return isatty(STDIN_FILENO) && isatty(STDOUT_FILENO); }
 
@@ -94,7 +98,10 @@ const char *line_editor_read_command(const char *prompt) {
     do {
         line = line_editor_read(prompt);
     } while (line != NULL && line_is(line, ""));
-    return line != NULL && line_is(line, "quit") ? NULL : line;
+    if (line == NULL || line_is_quit(line)) return NULL;
+    if (!line_is(line, "help")) return line;
+    if (line_editor_is_interactive()) puts(line_editor_help_heading);
+    return "help";
 }
 
 static const char *skip_blanks(const char *text) { return text + strspn(text, " \t"); }
@@ -102,7 +109,14 @@ static const char *skip_blanks(const char *text) { return text + strspn(text, " 
 bool line_is(const char *line, const char *word) {
     size_t len = strlen(word);
     line = skip_blanks(line);
-    return strncmp(line, word, len) == 0 && *skip_blanks(line + len) == '\0';
+    if (strncasecmp(line, word, len) != 0) return false;
+    line = skip_blanks(line + len);
+    if (len > 0 && *line == ';') line = skip_blanks(line + 1);
+    return *line == '\0';
+}
+
+bool line_is_quit(const char *line) {
+    return line_is(line, "quit") || line_is(line, "exit") || line_is(line, "\\q");
 }
 
 bool line_is_one_word(const char *line) {

@@ -29,11 +29,18 @@ void line_editor_greet_server(const char *format, ...) PRINTF_LIKE(1, 2);
  * a message and status 1. */
 const char *line_editor_read(const char *prompt);
 
-/* Like line_editor_read, but skips blank lines and also returns NULL for the command `quit`. */
+/* Says which of a chapter's two prompts this is, and how to start the other. */
+extern const char *line_editor_help_heading;
+
+/* Like line_editor_read, but skips blank lines and also returns NULL if line_is_quit. Before it
+ * returns the command `help`, it prints line_editor_help_heading on a terminal. */
 const char *line_editor_read_command(const char *prompt);
 
-/* Whether the line consists of `word`, apart from surrounding blanks. */
+/* Whether the line consists of `word`, apart from case, blanks and a final semicolon. */
 bool line_is(const char *line, const char *word);
+
+/* Whether the line is `quit`, `exit` or `\q`. */
+bool line_is_quit(const char *line);
 
 /* Whether the line consists of letters only, as a mistyped command does. */
 bool line_is_one_word(const char *line);

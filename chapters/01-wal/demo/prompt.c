@@ -3,6 +3,7 @@
 #include "prompt.h"
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "line_editor.h"
 #include "shell.h"
@@ -84,7 +85,11 @@ bool prompt_command_is(const char *line, const char *command, struct slice *rest
     static const char blanks[] = " \t\r\n";
     size_t len = strlen(command);
     line += strspn(line, blanks);
-    if (strncmp(line, command, len) != 0 || strcspn(line, blanks) != len) return false;
+    if (line_is(line, command)) {
+        *rest = slice_of_string("");
+        return true;
+    }
+    if (strncasecmp(line, command, len) != 0 || strcspn(line, blanks) != len) return false;
     line += len + strspn(line + len, blanks);
     *rest = slice_of_string(line);
     while (rest->len > 0 && strchr(blanks, rest->data[rest->len - 1]) != NULL)

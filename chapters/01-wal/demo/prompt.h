@@ -53,7 +53,8 @@ void prompt_lines(const char *shown, bool (*on_line)(void *arg, const char *line
 /* Writes the text to the standard output and clears it. */
 void prompt_print(struct buf *text);
 
-/* Whether the line's first word is `command`; `rest` is what follows, without blanks around it. */
+/* Whether the line's first word is `command`, in upper or lower case; `rest` is what follows,
+ * without blanks around it. A semicolon alone counts as nothing. */
 bool prompt_command_is(const char *line, const char *command, struct slice *rest);
 
 /* Cuts a line into words, which live in `storage` (cleared). INVALID for an open quote, an unknown

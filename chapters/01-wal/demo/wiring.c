@@ -1,6 +1,7 @@
 /* wiring.c - the database after this chapter: a prompt and a kvstore in one process. */
 #include "kvstore.h"
 #include "shell.h"
+#include "wal_dump.h"
 
 static enum status put(void *arg, struct slice key, struct slice value, struct error *error) {
     TRY(kvstore_put(arg, key, value, error));
@@ -45,4 +46,18 @@ const struct shell_layer wal_layer = {
     .commands = key_commands,
     .keys = &local_keys,
     .run = run,
+};
+
+static enum status run_records(void *arg, const struct slice *words, struct error *error) {
+    (void)arg, (void)words;
+    return wal_dump(shell.env, shell.directory, error);
+}
+
+static const struct prompt_command commands[] = {{"records", 1, 1, run_records, WAL_DUMP_USAGE},
+                                                 {0}};
+
+const struct shell_layer wal_records_layer = {
+    .below = &wal_layer,
+    .title = "01 only: inside the log",
+    .commands = commands,
 };
