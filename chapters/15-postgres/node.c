@@ -17,6 +17,7 @@
 #include "leader_commands.h"
 #include "line_editor.h"
 #include "mem.h"
+#include "mvcc.h"
 #include "pg_cluster.h"
 #include "pg_server.h"
 #include "replica.h"
@@ -101,7 +102,7 @@ static enum status open_files(struct node *node, struct error *error) {
     char log_dir[PATH_BYTES], engine_dir[PATH_BYTES];
     (void)snprintf(log_dir, sizeof log_dir, "%.4000s/log", node->options.data);
     (void)snprintf(engine_dir, sizeof engine_dir, "%.4000s/engine", node->options.data);
-    struct engine_options engine = {.dir = engine_dir, .own_log = false};
+    struct engine_options engine = {.dir = engine_dir, .prefix = &mvcc_engine_prefix};
     TRY(env_dir_create(node->env, node->options.data, error));
     TRY(env_dir_lock(node->env, node->options.data, &node->lock, error));
     TRY(log_store_open(node->env, log_dir, 0, node->metrics, &node->log, error));

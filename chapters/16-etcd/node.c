@@ -14,6 +14,7 @@
 #include "grpc_server.h"
 #include "line_editor.h"
 #include "mem.h"
+#include "mvcc.h"
 #include "rest_service.h"
 
 struct node {
@@ -63,7 +64,7 @@ static enum status open_store(struct node *node, struct error *error) {
     TRY(env_dir_create(node->env, node->data, error));
     TRY(env_dir_lock(node->env, node->data, &node->lock, error));
     char *dir = mem_printf("%s/engine", node->data);
-    struct engine_options options = {.dir = dir, .own_log = true};
+    struct engine_options options = {.dir = dir, .own_log = true, .prefix = &mvcc_engine_prefix};
     enum status status = engine_open(node->env, node->engine_kind, &options, &node->engine, error);
     mem_free(dir);
     TRY(status);

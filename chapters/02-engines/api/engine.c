@@ -3,6 +3,7 @@
  * not: any kind. */
 #include <assert.h>
 
+#include "codec.h"
 #include "engine_impl.h"
 #include "mem.h"
 
@@ -14,8 +15,13 @@ const char *engine_kinds(void) { return "mem, lsm, btree, rocksdb"; }
 
 enum status engine_open(struct env *env, const char *kind, const struct engine_options *options,
                         struct engine **out, struct error *error) {
-    for (size_t i = 0; i < KIND_COUNT; i++)
-        if (strcmp(kinds[i]->kind, kind) == 0) return kinds[i]->open(env, options, out, error);
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (strcmp(kinds[i]->kind, kind) != 0) continue;
+        TRY(kinds[i]->open(env, options, out, error));
+        /* RocksDB stays within a prefix by itself. */
+        if (kinds[i] != &engine_rocksdb_ops) (*out)->seek_prefix = options->prefix;
+        return STATUS_OK;
+    }
     return error_set(error, STATUS_INVALID, "there is no engine \"%s\"; choose one of: %s", kind,
                      engine_kinds());
 }
@@ -125,6 +131,7 @@ void engine_iterator_init(struct engine_iterator *it, const struct engine_iterat
                           const struct engine_iterator_options *options) {
     it->ops = ops;
     it->engine = NULL;
+    it->seek_prefix = NULL;
     it->valid = false;
     it->lower = BUF_INIT;
     it->upper = BUF_INIT;
@@ -140,9 +147,11 @@ void engine_iterator_deinit(struct engine_iterator *it) {
 struct engine_iterator *engine_iterator_new(struct engine *engine,
                                             const struct engine_iterator_options *options) {
     static const struct engine_iterator_options everything = {0};
-    struct engine_iterator *it =
-        engine->ops->iterator_new(engine, options != NULL ? options : &everything);
+    if (options == NULL) options = &everything;
+    struct engine_iterator *it = engine->ops->iterator_new(engine, options);
     it->engine = engine;
+    if (engine->seek_prefix && (options->flags & ENGINE_SAME_PREFIX) && options->upper.len == 0)
+        it->seek_prefix = engine->seek_prefix;
     return it;
 }
 
@@ -172,7 +181,15 @@ bool engine_iterator_seek_last(struct engine_iterator *it) {
     return look(it);
 }
 
+/* Without this bound, a seek for a missing key would walk all deleted keys that follow it. */
+static void bound_at_prefix(struct engine_iterator *it, struct slice key) {
+    buf_clear(&it->upper);
+    bool has_end = put_prefix_end(&it->upper, slice_of(key.data, it->seek_prefix->length(key)));
+    (void)has_end; /* if not, `upper` stays empty, which means no bound */
+}
+
 bool engine_iterator_seek(struct engine_iterator *it, struct slice key) {
+    if (it->seek_prefix != NULL) bound_at_prefix(it, key);
     if (slice_compare(key, buf_slice(&it->lower)) <= 0) return engine_iterator_seek_first(it);
     it->ops->seek(it, key);
     return look(it);

@@ -52,7 +52,7 @@ struct engine_options {
      * paths that a slow disk would; 0: none. */
     unsigned would_block_percent;
     unsigned busy_percent;              /* mem: likewise, this percentage of writes says BUSY */
-    const struct engine_prefix *prefix; /* rocksdb, for ENGINE_SAME_PREFIX; static; NULL: none */
+    const struct engine_prefix *prefix; /* for ENGINE_SAME_PREFIX; static; NULL: none */
     /* lsm: tables stay as the flushes left them, however many, and nobody is told BUSY for them: to
      * see what compaction is for. */
     bool no_compaction;

@@ -69,6 +69,8 @@ struct engine {
     const struct engine_ops *ops;
     struct engine_damage damage; /* zero-filled at first */
     bool is_ingesting;           /* likewise */
+    /* Set by engine.c if it must end ENGINE_SAME_PREFIX seeks at their prefix; otherwise NULL. */
+    const struct engine_prefix *seek_prefix;
 };
 
 struct engine_iterator {
@@ -77,6 +79,8 @@ struct engine_iterator {
     bool valid;            /* engine.c's: what ops->valid said after the last move */
     struct buf lower;      /* empty: none */
     struct buf upper;      /* empty: none */
+    /* Unless NULL, engine.c sets `upper` to the end of the sought prefix before each seek. */
+    const struct engine_prefix *seek_prefix;
 };
 
 void engine_iterator_init(struct engine_iterator *it, const struct engine_iterator_ops *ops,

@@ -28,9 +28,12 @@ struct btree_cache *btree_cache_new(size_t bytes) {
     if (cache->sets == 0) cache->sets = 1;
     size_t count = cache->sets * WAYS;
     cache->frames = mem_zalloc(count * sizeof(*cache->frames));
-    cache->memory = mem_alloc(count * BTREE_PAGE_BYTES); /* the system backs it as it is touched */
-    for (size_t i = 0; i < count; i++)
-        cache->frames[i].bytes = cache->memory + i * BTREE_PAGE_BYTES;
+    /* The system backs this memory when it is touched, up to 2 MiB at a time. So that a small file
+     * touches little of it, the first frames of all sets lie together, then the second ones. */
+    uint8_t *page = cache->memory = mem_alloc(count * BTREE_PAGE_BYTES);
+    for (size_t way = 0; way < WAYS; way++)
+        for (size_t set = 0; set < cache->sets; set++, page += BTREE_PAGE_BYTES)
+            cache->frames[set * WAYS + way].bytes = page;
     return cache;
 }
 
@@ -41,10 +44,9 @@ void btree_cache_free(struct btree_cache *cache) {
     mem_free(cache);
 }
 
-/* Neighbours go to different sets; the multiplier is Knuth's (TAOCP 3, section 6.4). */
+/* Page numbers are consecutive, so they fill the sets evenly without a hash. */
 static struct btree_cache_frame *set_of(struct btree_cache *cache, uint32_t number) {
-    uint64_t hash = number * UINT64_C(11400714819323198485);
-    return cache->frames + ((hash >> 32) % cache->sets) * WAYS;
+    return cache->frames + (number % cache->sets) * WAYS;
 }
 
 static bool try_pin(struct btree_cache_frame *frame) {
@@ -109,6 +111,7 @@ void btree_cache_forget(struct btree_cache *cache, uint32_t number) {
     struct btree_cache_frame *set = set_of(cache, number);
     for (size_t way = 0; way < WAYS; way++) {
         uint32_t expected = number;
-        atomic_compare_exchange_strong(&set[way].number, &expected, 0);
+        if (atomic_compare_exchange_strong(&set[way].number, &expected, 0))
+            atomic_store(&set[way].used, false);
     }
 }

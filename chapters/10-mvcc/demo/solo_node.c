@@ -17,7 +17,9 @@ const struct ticket_clock_ops counting_clock = {.draw = count_up};
 enum status solo_node_open(struct solo_node *node, struct env *env, const char *engine,
                            const struct engine_options *options, struct error *error) {
     *node = (struct solo_node){.env = env};
-    TRY(engine_open(env, engine, options, &node->engine, error));
+    struct engine_options versioned = *options;
+    versioned.prefix = &mvcc_engine_prefix;
+    TRY(engine_open(env, engine, &versioned, &node->engine, error));
     node->metrics = metrics_new();
     node->tickets = ticket_local_new(env);
     struct store_options store = {.env = env,

@@ -1,6 +1,7 @@
 /* test_engine_prefix.c - RocksDB answers from its filters that nothing begins like a key. */
 #include <stdio.h>
 
+#include "engine_combining.h"
 #include "engine_fixture.h"
 #include "prng.h"
 
@@ -117,5 +118,35 @@ EVERY_ENGINE(3, look_ups_within_a_prefix_agree_with_scans) {
         engine_iterator_free(scan);
         engine_iterator_free(lookup);
     }
+    teardown(&f);
+}
+
+static struct engine *combine(struct engine *below) { return engine_combining_new(below, 0); }
+
+/* A seek that arrives at the only live key has walked all deleted keys before it. */
+EVERY_ENGINE(0, a_seek_within_a_prefix_does_not_walk_the_deleted_keys_after_it) {
+    enum { DELETED = 200 };
+    struct fixture f;
+    char keys[DELETED][8];
+    setup(&f, kind);
+    f.options.prefix = &names;
+    f.decorate = combine;
+    reopen(&f);
+    for (unsigned i = 0; i < DELETED; i++) {
+        snprintf(keys[i], sizeof(keys[i]), "a%03u00", i);
+        write_batch_put(&f.batch, text(keys[i]), text("v"));
+        write_batch_delete(&f.batch, text(keys[i]));
+    }
+    commit(&f);
+    put(&f, "\xff\xff\xff\xffz", "its prefix has no end");
+    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    struct engine_iterator_options same = {.flags = ENGINE_SAME_PREFIX};
+    struct engine_iterator *it = engine_iterator_new(f.engine, &same);
+    int walks = 0;
+    for (unsigned i = 0; i < DELETED; i++)
+        walks += engine_iterator_seek(it, text(keys[i]));
+    assert_int_equal(0, walks);
+    assert_true(engine_iterator_seek(it, text("\xff\xff\xff\xff")));
+    engine_iterator_free(it);
     teardown(&f);
 }
