@@ -44,7 +44,8 @@ struct session {
     struct co *co;
     struct txn_tap tap;
     struct txn_manager *txns;
-    struct txn *txn; /* NULL: between transactions */
+    struct txn *txn;      /* NULL: between transactions */
+    struct error failure; /* unless its status is OK, the reply to `commit` */
     struct buf storage;
     struct slice words[LINE_WORDS_MAX];
     size_t count; /* words of the command to run; 0: none */
@@ -186,6 +187,21 @@ static enum status end_txn(struct session *session, bool commit, struct error *e
     return status;
 }
 
+/* A command has failed. If it may have been meant as a write, the commit will roll back. */
+static void note_failure(struct session *session, struct slice verb, const char *why) {
+    static const char *const harmless[] = {"get", "lock", "scan", "rows", "begin", "commit"};
+    for (size_t i = 0; i < ARRAY_LEN(harmless); i++)
+        if (slice_equal(verb, slice_of_string(harmless[i]))) return;
+    txn_command_failed(&session->failure, why);
+}
+
+static enum status refuse_commit(struct session *session, struct error *error) {
+    txn_free(session->txn);
+    session->txn = NULL;
+    *error = session->failure;
+    return error->status;
+}
+
 /* begin [LEVEL] */
 static bool is_begin(const struct session *session, enum txn_isolation *level) {
     static const char *const levels[] = {[TXN_SERIALIZABLE] = "serializable",
@@ -219,6 +235,8 @@ static enum status run_command(struct session *session, struct error *error) {
     bool halfway =
         verb_is(session, "commit,", 3) && slice_equal(session->words[4], SLICE_LITERAL("halfway"));
     bool dies = halfway || verb_is(session, "commit,", 2);
+    if ((commit || dies) && open && session->failure.status != STATUS_OK)
+        return refuse_commit(session, error);
     if (dies && open) return commit_and_die(session, halfway, error);
     if ((commit || rollback) && open) return end_txn(session, commit, error);
     if (commit || rollback || dies)
@@ -230,11 +248,15 @@ static enum status run_command(struct session *session, struct error *error) {
         struct request request = request_init(REQUEST_NO_DEADLINE);
         session->txn = txn_begin(session->txns, &request);
         txn_isolate(session->txn, level);
+        session->failure.status = STATUS_OK;
     }
     txn_read_at(session->txn, 0); /* every command is a statement */
     enum status status = begin ? STATUS_OK : run_in_txn(session, error);
     if (begin || open) {
-        if (status == STATUS_OK) printf("%s: ok\n", session->name);
+        if (status == STATUS_OK)
+            printf("%s: ok\n", session->name);
+        else if (txn_state(session->txn) == STATUS_OK)
+            note_failure(session, session->words[1], error->message);
     } else if (status == STATUS_OK) {
         status = end_txn(session, true, error);
     } else {
@@ -270,6 +292,7 @@ static void run_session(void *arg) {
         enum status status = run_command(session, &error);
         if (status != STATUS_OK)
             printf("%s: %s: %s\n", session->name, status_name(status), error.message);
+        prompt_print(&session->tap.lines);
         session->count = 0;
         session->busy = false;
         if (console->awaited == session) console->awaited = NULL;
@@ -294,6 +317,7 @@ static struct session *find_session(struct console *console, struct slice name) 
     memcpy(session->name, name.data, name.len);
     if (co_spawn(console->pool, run_session, session, &session->co) != STATUS_OK) return NULL;
     txn_tap_init(&session->tap, session->name, console->node.kv, &console->story);
+    session->tap.output = TXN_TAP_KEEP_DECISION;
     struct txn_manager_options options = {.kv = &session->tap.kv,
                                           .env = console->env,
                                           .tickets = console->node.tickets,
@@ -422,12 +446,21 @@ static void on_line(void *arg, struct slice *words, size_t count) {
         next_line(console);
     } else if (session->busy) {
         printf("%s: still waits\n", session->name);
+        note_failure(session, words[1], "the session was still waiting");
         next_line(console);
     } else {
         give_command(session, words, count);
         console->awaited = session;
         wait_for_sessions(console, PATIENCE_MS);
     }
+}
+
+static void on_malformed_line(void *arg, const char *line, const char *why) {
+    struct console *console = arg;
+    struct slice rest;
+    for (size_t i = 0; i < console->session_count; i++)
+        if (prompt_command_is(line, console->sessions[i].name, &rest))
+            txn_command_failed(&console->sessions[i].failure, why);
 }
 
 /* ---- its life ------------------------------------------------------------------------------- */
@@ -457,8 +490,12 @@ static enum status run(struct console *console, const char *data, const char *en
         .data = data, .engine = engine, .kv_of = tap_of_range, .arg = console};
     TRY(solo_ranges_open(&console->node, env, &options, error));
     console->pool = co_pool_new(env, MAX_SESSIONS + 1);
-    console->input = (struct line_input){
-        .env = env, .prompt = "txn> ", .on_line = on_line, .on_end = on_end, .arg = console};
+    console->input = (struct line_input){.env = env,
+                                         .prompt = "txn> ",
+                                         .on_line = on_line,
+                                         .on_end = on_end,
+                                         .on_error = on_malformed_line,
+                                         .arg = console};
     env_timer_init(&console->patience, lose_patience, console);
     line_editor_greet("alice put stone granite");
     TRY(co_spawn(console->pool, begin, console, NULL));
@@ -487,6 +524,10 @@ int main(int argc, char **argv) {
     if (status != STATUS_OK) fprintf(stderr, "node: %s\n", error.message);
     solo_ranges_close(&console->node);
     env_uv_free(console->env);
+    for (size_t i = 0; i < console->session_count; i++)
+        buf_deinit(&console->sessions[i].tap.lines);
+    for (size_t i = 0; i < console->range_count; i++)
+        buf_deinit(&console->range_taps[i].lines);
     mem_free(console);
     return status == STATUS_OK ? 0 : 1;
 }

@@ -96,6 +96,7 @@ void node_start(struct node *node, const struct node_options *options) {
     struct error error;
     struct engine_options engine_options = {.dir = options->on_real_machine ? harness_tmpdir()
                                                                             : "data",
+                                            .prefix = &mvcc_engine_prefix,
                                             .would_block_percent = options->would_block_percent};
     assert_ok(engine_open(node->env, "mem", &engine_options, &node->engine, &error), &error);
     node->metrics = metrics_new();

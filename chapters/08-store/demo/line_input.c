@@ -23,6 +23,7 @@ static void line_done(void *arg) {
     struct error error;
     if (prompt_split(input->line, &storage, words, LINE_WORDS_MAX, &count, &error) != STATUS_OK) {
         printf("%s\n", error.message);
+        if (input->on_error != NULL) input->on_error(input->arg, input->line, error.message);
         line_input_next(input);
     } else if (count == 0) {
         line_input_next(input);

@@ -14,6 +14,7 @@ struct line_input {
     /* The words of a line; valid during the call. Ask for the next one by line_input_next. */
     void (*on_line)(void *arg, struct slice *words, size_t count);
     void (*on_end)(void *arg);
+    void (*on_error)(void *arg, const char *line, const char *why); /* malformed; may be NULL */
     void *arg;
     /* its own: */
     struct env_work work;

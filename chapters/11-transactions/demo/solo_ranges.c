@@ -22,7 +22,7 @@ static struct rpc_client *nobody(void *arg, uint64_t node_id) {
 
 static enum status open_files(struct solo_ranges *node, const struct node_folders *folders,
                               struct error *error) {
-    struct engine_options engine = {.dir = folders->engine};
+    struct engine_options engine = {.dir = folders->engine, .prefix = &mvcc_engine_prefix};
     TRY(env_dir_create(node->env, node->options.data, error));
     TRY(env_dir_lock(node->env, node->options.data, &node->lock, error));
     TRY(log_store_open(node->env, folders->log, 0, node->metrics, &node->log, error));

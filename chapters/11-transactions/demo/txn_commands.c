@@ -136,3 +136,8 @@ void txn_commands_help(struct buf *out) {
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)
         buf_printf(out, "%s\n", commands[i].usage);
 }
+
+void txn_command_failed(struct error *failure, const char *why) {
+    if (failure->status != STATUS_OK) return;
+    (void)error_set(failure, STATUS_CANCELLED, "rolled back, because a command failed: %s", why);
+}

@@ -18,4 +18,8 @@ enum status txn_command_run(struct txn_manager *txns, const struct request *requ
 /* Appends one line of usage for each command. */
 void txn_commands_help(struct buf *out);
 
+/* For a prompt's open transaction that has lost a write: sets `failure` to the error with which its
+ * commit must be refused. An earlier failure is kept. */
+void txn_command_failed(struct error *failure, const char *why);
+
 #endif

@@ -7,20 +7,20 @@
 #include "leader_commands.h"
 #include "leader_internal.h"
 #include "mem.h"
+#include "prompt.h"
 
 /* A call that goes by. */
 struct tapped {
     struct kv_call call;
     struct txn_tap *tap;
     struct kv_call *from;
-    uint64_t range;
     bool printed;
     struct tapped *next; /* unheard */
 };
 
 /* ---- what is printed ------------------------------------------------------------------------ */
 
-static void print_answer(const struct tapped *tapped, const char *message, struct slice bytes) {
+static void append_outcome(struct buf *lines, struct slice bytes) {
     struct arena arena;
     arena_init(&arena, 0);
     const Cairn__TxnCommitReply *reply = (const Cairn__TxnCommitReply *)rpc_unpack(
@@ -28,15 +28,37 @@ static void print_answer(const struct tapped *tapped, const char *message, struc
     if (reply) {
         const ProtobufCEnumValue *outcome = protobuf_c_enum_descriptor_get_value(
             &cairn__txn_outcome__descriptor, (int)reply->outcome);
-        printf("  %s from %s to range %" PRIu64 ": %s", message, tapped->tap->name, tapped->range,
-               outcome ? outcome->name + strlen("TXN_") : "?");
-        if (reply->commit_timestamp) printf(" @%" PRIu64, reply->commit_timestamp);
-        putchar('\n');
+        buf_append_string(lines, outcome ? outcome->name + strlen("TXN_") : "?");
+        if (reply->commit_timestamp) buf_printf(lines, " @%" PRIu64, reply->commit_timestamp);
     }
     arena_deinit(&arena);
 }
 
-static void print_decision(const struct txn_tap *tap, struct slice payload) {
+static void print_answer(struct txn_tap *tap, const struct kv_call *call, enum status status,
+                         struct slice reply) {
+    bool keeps = tap->output == TXN_TAP_KEEP_LAST_COMMIT;
+    if (!keeps && (status != STATUS_OK || call->command == TXN_COMMIT)) return;
+    const char *message = call->command == TXN_PROBE ? "PROBE" : "PREPARE";
+    if (call->command == TXN_COMMIT) message = "COMMIT";
+    buf_printf(&tap->lines, "  %s from %s to range %" PRIu64 ": ", message, tap->name,
+               kv_locate(tap->to, call->key, false).id);
+    if (status == STATUS_OK)
+        append_outcome(&tap->lines, reply);
+    else
+        buf_printf(&tap->lines, "no vote (%s)", status_name(status));
+    buf_append_byte(&tap->lines, '\n');
+    if (!keeps) prompt_print(&tap->lines);
+}
+
+static void forget_earlier_commit(struct txn_tap *tap, struct slice payload) {
+    Cairn__TxnCommit *commit = cairn__txn_commit__unpack(NULL, payload.len, payload.data);
+    struct txn_id id = leader_txn_id(commit->commit_id);
+    cairn__txn_commit__free_unpacked(commit, NULL);
+    if (!txn_id_equal(id, tap->last_commit)) buf_clear(&tap->lines);
+    tap->last_commit = id;
+}
+
+static void print_decision(struct txn_tap *tap, struct slice payload) {
     struct arena arena;
     arena_init(&arena, 0);
     const Cairn__TxnDecide *decide =
@@ -44,11 +66,12 @@ static void print_decision(const struct txn_tap *tap, struct slice payload) {
     struct txn_id id = leader_txn_id(decide->commit_id);
     if (!txn_id_equal(id, tap->story->decided)) {
         tap->story->decided = id;
-        printf("  DECIDE from %s to all: ", tap->name);
+        buf_printf(&tap->lines, "  DECIDE from %s to all: ", tap->name);
         if (decide->commit_timestamp)
-            printf("committed @%" PRIu64 "\n", decide->commit_timestamp);
+            buf_printf(&tap->lines, "committed @%" PRIu64 "\n", decide->commit_timestamp);
         else
-            puts("aborted");
+            buf_append_string(&tap->lines, "aborted\n");
+        if (tap->output == TXN_TAP_PRINT) prompt_print(&tap->lines);
     }
     arena_deinit(&arena);
 }
@@ -87,8 +110,7 @@ static void answered(struct kv_call *call, enum status status, struct slice repl
     struct tapped *tapped = call->arg;
     struct txn_tap *tap = tapped->tap;
     struct kv_call *from = tapped->from;
-    if (tapped->printed && status == STATUS_OK)
-        print_answer(tapped, call->command == TXN_PROBE ? "PROBE" : "PREPARE", reply);
+    if (tapped->printed) print_answer(tap, call, status, reply);
     if (call->command == TXN_PREPARE && tap->death == TXN_TAP_DIES_HALFWAY) die(tap);
     if (tap->death == TXN_TAP_DEAD) {
         keep_unheard(tapped);
@@ -129,7 +151,6 @@ static void start(struct kv *kv, struct kv_call *from) {
     struct tapped *tapped = MEM_NEW(struct tapped);
     tapped->tap = tap;
     tapped->from = from;
-    tapped->range = kv_locate(tap->to, from->key, false).id;
     tapped->call = *from;
     tapped->call.done = answered;
     tapped->call.arg = tapped;
@@ -137,8 +158,11 @@ static void start(struct kv *kv, struct kv_call *from) {
         keep_unheard(tapped);
         return;
     }
-    tapped->printed = from->command == TXN_PREPARE ||
-                      (from->command == TXN_PROBE && is_first_to_ask(tap, from->payload));
+    bool asks_for_vote = from->command == TXN_PREPARE || from->command == TXN_COMMIT;
+    if (asks_for_vote && tap->output == TXN_TAP_KEEP_LAST_COMMIT)
+        forget_earlier_commit(tap, from->payload);
+    tapped->printed =
+        asks_for_vote || (from->command == TXN_PROBE && is_first_to_ask(tap, from->payload));
     if (from->command == TXN_DECIDE) print_decision(tap, from->payload);
     kv_start(tap->to, &tapped->call);
 }

@@ -21,6 +21,12 @@ enum txn_tap_death {
     TXN_TAP_DEAD            /* what it sends does not arrive, and it hears nothing */
 };
 
+enum txn_tap_output {
+    TXN_TAP_PRINT,
+    TXN_TAP_KEEP_DECISION,   /* DECIDE stays in `lines`, since no client waits for it */
+    TXN_TAP_KEEP_LAST_COMMIT /* all of it stays there, also for a commit in one range */
+};
+
 /* What has been printed, and what gets through; for all taps of a prompt. Begins as 0. */
 struct txn_tap_story {
     struct txn_id asked, decided; /* the last ones */
@@ -38,6 +44,9 @@ struct txn_tap {
     struct co *sender; /* cancelled when it dies */
     size_t prepares;
     struct tapped *unheard; /* the calls of the dead */
+    enum txn_tap_output output;
+    struct buf lines; /* not printed yet; the owner frees them */
+    struct txn_id last_commit;
 };
 
 void txn_tap_init(struct txn_tap *tap, const char *name, struct kv *to,

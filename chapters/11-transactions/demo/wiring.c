@@ -5,9 +5,12 @@
 static int serve(int argc, char **argv) { return sharding_serve(&txn_assembly, argc, argv); }
 
 static void open_gateway(void) {
+    static struct txn_tap_story story;
     sharding_open_router();
+    txn_tap_init(&shell_gateway.tap, "the gateway", shell_router, &story);
+    shell_gateway.tap.output = TXN_TAP_KEEP_LAST_COMMIT;
     shell_gateway.timestamps = ticket_local_new(shell.env);
-    struct txn_manager_options options = {.kv = shell_router,
+    struct txn_manager_options options = {.kv = &shell_gateway.tap.kv,
                                           .env = shell.env,
                                           .tickets = shell_gateway.timestamps,
                                           .metrics = shell_client.metrics};
@@ -19,6 +22,7 @@ const struct shell_layer txn_layer = {
     .title = "11: transactions are atomic across ranges",
     .commands = transaction_commands,
     .keys = &txn_keys,
-    .serve = serve,              /* the ranges validate and vote */
-    .open_client = open_gateway, /* the prompt coordinates */
+    .on_error = shell_txn_on_error, /* after a failed write, commit rolls back */
+    .serve = serve,                 /* the ranges validate and vote */
+    .open_client = open_gateway,    /* the prompt coordinates */
 };
