@@ -90,7 +90,7 @@ def connect(database: Database) -> None:
 
 
 def lose_the_leader(database: Database) -> None:
-    database.expect("kill leader")
+    database.match("kill leader", r"OK\nkilled node \d")
     database.expect("get stone", "granite")
     database.match("status", r"(?s)(?=.*down)(?=.*up, leader)node 1: .*node 2: .*node 3: .*")
     database.match("restart", RESTARTED)

@@ -71,6 +71,7 @@ void shell_client_run(void (*function)(void *arg), void *arg) {
 struct rpc_client *shell_client_of(void *arg, uint64_t node) {
     (void)arg;
     if (node < 1 || node > shell_client.count) return NULL;
+    if (shell_client.only_node != 0 && node != shell_client.only_node) return NULL;
     return rpc_pool_pick(shell_client.direct[node - 1]);
 }
 
@@ -113,8 +114,12 @@ enum status shell_call(uint32_t method, const ProtobufCMessage *message, enum rp
                        struct slice *reply, struct error *error) {
     struct pending_call pending = {.waiter = co_self(), .reply = reply, .error = error};
     struct request request = shell_request();
-    rpc_caller_call(shell_client.caller, method, shell_pack(message), repeat, &request, on_reply,
-                    &pending);
+    if (shell_client.only_node != 0)
+        rpc_call(shell_client_of(NULL, shell_client.only_node), method, shell_pack(message),
+                 &request, on_reply, &pending);
+    else
+        rpc_caller_call(shell_client.caller, method, shell_pack(message), repeat, &request,
+                        on_reply, &pending);
     while (pending.waiter != NULL)
         (void)!co_await();
     return pending.status;

@@ -18,6 +18,7 @@ struct shell_client {
     unsigned count;
     char addresses[RPC_POOL_ADDRESSES_MAX][RPC_ADDRESS_MAX];
     struct rpc_pool *direct[RPC_POOL_ADDRESSES_MAX]; /* of one server each */
+    unsigned only_node; /* if not 0, calls go to this node and to no other */
 };
 
 extern struct shell_client shell_client;

@@ -18,4 +18,5 @@ const struct shell_layer rpc_layer = {
     .servers = 1,
     .server_flags = server_flags,
     .find_leader = shell_client_find_leader,
+    .after_line = launcher_after_line,
 };

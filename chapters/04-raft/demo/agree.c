@@ -8,6 +8,7 @@
 #include "log_limit.h"
 #include "mem.h"
 #include "raft_internal.h"
+#include "raft_probe.h"
 #include "raft_wire.h"
 
 enum { LINE_MAX_BYTES = 64 * 1024, CALL_TIMEOUT_S = 2, TURN_ROUNDS_MAX = 8 };
@@ -46,18 +47,10 @@ struct agree {
     struct waiting *waiting;
     struct buf scratch;
     struct log_limit refusals;
+    struct raft_isolation isolation;
 };
 
 static void answer(struct agree *agree, struct waiting *waiting, enum status status);
-
-/* Why the core decides as it does, in the log. */
-static void log_decision(void *arg, const struct raft_decision *decision) {
-    struct env *env = arg;
-    struct buf text = BUF_INIT;
-    raft_decision_text(decision, &text);
-    log_info(env_log(env), "raft", "%.*s", (int)text.len, (const char *)text.data);
-    buf_deinit(&text);
-}
 
 /* ---- into the core -------------------------------------------------------------------------- */
 
@@ -148,7 +141,8 @@ static void send_message(struct agree *agree, const struct raft_message *message
     raft_wire_encode(1, message, entries, count > 0 ? payloads : NULL, &agree->scratch);
     mem_free(entries);
     mem_free(payloads);
-    if (!rpc_send(client_of(agree, message->to), AGREE_METHOD__AGREE_RAFT,
+    if (raft_probe_drops(&agree->isolation, buf_slice(&agree->scratch)) ||
+        !rpc_send(client_of(agree, message->to), AGREE_METHOD__AGREE_RAFT,
                   buf_slice(&agree->scratch)))
         step_surely(agree,
                     (struct raft_event){.type = RAFT_EVENT_UNREACHABLE, .node = message->to});
@@ -310,6 +304,15 @@ static void on_read(void *arg, struct rpc_call *call, struct slice payload) {
     on_call(arg, call, true, SLICE_EMPTY);
 }
 
+static void on_probe(void *arg, struct rpc_call *call, struct slice payload) {
+    struct agree *agree = arg;
+    if (payload.len == sizeof(agree->isolation))
+        memcpy(&agree->isolation, payload.data, payload.len);
+    buf_clear(&agree->scratch);
+    raft_probe_report(FIRST_GROUP, agree->raft, &agree->scratch);
+    rpc_reply(call, buf_slice(&agree->scratch));
+}
+
 /* A request that cannot be served is answered in a later step, too. */
 struct refusal {
     struct env *env;
@@ -393,6 +396,7 @@ static void register_methods(struct agree *agree, struct rpc_server *server) {
          .name = "agree.raft",
          .on_message = on_raft_message,
          .arg = agree},
+        {.id = METHOD_RAFT_PROBE, .name = "raft.probe", .on_call = on_probe, .arg = agree},
         {.id = AGREE_METHOD__AGREE_SAY, .name = "agree.say", .on_call = on_say, .arg = agree},
         {.id = AGREE_METHOD__AGREE_READ, .name = "agree.read", .on_call = on_read, .arg = agree}};
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
@@ -430,7 +434,7 @@ enum status agree_new(const struct agree_options *options, struct agree **out,
                                         .seed = prng_u64(&prng),
                                         .now_ns = env_now_ns(options->env),
                                         .plain = options->plain,
-                                        .listener = log_decision,
+                                        .listener = raft_log_decision,
                                         .listener_arg = options->env};
     for (size_t i = 0; i < options->peer_count; i++)
         voters[i] = options->peers[i].node_id;

@@ -1,7 +1,5 @@
 /* wiring.c - the database after this chapter: three servers (node.c) with a Raft log in memory. */
-#include <stdio.h>
-
-#include "launcher.h"
+#include "cluster_commands.h"
 #include "log_keys.h"
 
 static void server_flags(unsigned node, const char **flags) {
@@ -13,24 +11,13 @@ static void server_flags(unsigned node, const char **flags) {
     flags[3] = "--quiet";
 }
 
-static enum status restart_and_warn(void *arg, const struct slice *words, struct error *error) {
-    TRY(launcher_restart(arg, words, error));
-    puts("warning: a restarted node has forgotten its vote and its log, which is unsafe");
-    return STATUS_OK;
-}
-
-static const struct prompt_command commands[] = {
-    {"status", 1, 1, launcher_status,
-     "status               which nodes are up, and which one leads"},
-    {"restart", 1, 2, restart_and_warn, NULL},
-    {0},
-};
-
 const struct shell_layer raft_layer = {
     .below = &rpc_layer,
     .title = "04: three nodes, and the leader may die",
-    .commands = commands,
+    .commands = cluster_commands,
     .keys = &log_keys, /* each write is now an entry of the Raft log */
     .servers = 3,
     .server_flags = server_flags,
+    .find_leader = cluster_find_leader,
+    .after_line = cluster_after_line,
 };

@@ -18,6 +18,7 @@ enum { GROUP_NODE_GROUP = 1 };
 /* What a state machine is given to work with. */
 struct group_node_parts {
     uint64_t node_id;
+    const char *data; /* the node's directory */
     struct env *env;
     struct engine *engine;
     struct hlc *clock;
@@ -53,7 +54,8 @@ struct group_machine {
     uint64_t group;
     struct data_span data;
 
-    const void *config; /* passed on in the parts; may be NULL */
+    const void *config;                 /* passed on in the parts; may be NULL */
+    const struct engine_prefix *prefix; /* for engine_options; may be NULL */
 };
 
 struct group_node_options {

@@ -109,14 +109,6 @@ static enum status scan(void *arg, struct slice start, struct slice end, prompt_
 const struct prompt_store plain_keys = {
     .put = put, .get = get, .delete_key = delete_key, .scan = scan};
 
-unsigned plain_find_leader(void) {
-    const Cairn__PlainReply *reply;
-    struct error error;
-    if (call(PLAIN_GET, request_of(SHELL_FIRST_KEY, SLICE_EMPTY), &reply, &error) != STATUS_OK)
-        return 0;
-    return (unsigned)kv_locate(shell_router, SHELL_FIRST_KEY, false).leader;
-}
-
 enum status plain_cas(struct slice key, struct slice expected, struct slice value,
                       struct cas_result *result, struct error *error) {
     Cairn__PlainRequest request = request_of(key, value);

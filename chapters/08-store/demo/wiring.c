@@ -12,5 +12,4 @@ const struct shell_layer store_layer = {
     .keys = &plain_keys,
     .serve = serve, /* the state machine is now a store */
     .open_client = shell_router_open_single,
-    .find_leader = plain_find_leader,
 };

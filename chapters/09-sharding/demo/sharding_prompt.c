@@ -12,6 +12,7 @@
 
 #include "clock.pb-c.h"
 #include "clock_node.h"
+#include "cluster_commands.h"
 #include "co.h"
 #include "mem.h"
 #include "naive_ranges.h"
@@ -32,6 +33,8 @@ static struct {
     struct naive_ranges naive;  /* what `split` and `range` have shown */
     hlc_timestamp largest;      /* of all tickets so far */
 } prompt;
+
+const char *(*sharding_format_key)(struct slice key);
 
 /* ---- asking a node -------------------------------------------------------------------------- */
 
@@ -110,11 +113,17 @@ static void print_replicas(const struct range_descriptor *range) {
                range->replicas[i].learner ? " (learns)" : "");
 }
 
+static void print_decoded_start(struct slice key) {
+    if (sharding_format_key != NULL && key.len > 0 && key.data[0] == 0)
+        printf("  starts at %s\n", sharding_format_key(key));
+}
+
 static void print_descriptor(const struct range_descriptor *range) {
     range_print(range);
     printf(", epoch %" PRIu64, range->epoch);
     print_replicas(range);
     putchar('\n');
+    print_decoded_start(range->start);
 }
 
 static void print_leader(uint64_t leader) {
@@ -130,11 +139,15 @@ static enum status describe(struct slice key, struct range_descriptor *range, st
     return range_descriptor_decode(reply, &shell.arena, range, error);
 }
 
-unsigned sharding_find_leader(void) {
-    struct range_descriptor range;
-    struct error error;
-    if (describe(SLICE_EMPTY, &range, &error) != STATUS_OK) return 0;
-    return (unsigned)kv_locate(shell_router, SLICE_EMPTY, false).leader;
+static void report_unfinished_moves(void) {
+    cluster_settle(0);
+    for (size_t i = 0; i < cluster_view.count; i++) {
+        const struct raft_report *range = &cluster_view.groups[i].newest;
+        if (range->learners != 0)
+            printf("the move of range %" PRIu64 " to node %d is unfinished; repeat it once that "
+                   "node is reachable\n",
+                   range->group, __builtin_ctz(range->learners));
+    }
 }
 
 static enum status run_range(void *arg, const struct slice *words, struct error *error) {
@@ -187,7 +200,9 @@ static enum status run_ranges(void *arg, const struct slice *words, struct error
         range_print(&range);
         print_replicas(&range);
         print_leader(kv_locate(shell_router, range.start, false).leader);
+        print_decoded_start(range.start);
     } while (range.end.len > 0);
+    report_unfinished_moves();
     return STATUS_OK;
 }
 
@@ -243,6 +258,38 @@ static enum status run_move(void *arg, const struct slice *words, struct error *
     if (nodes > 0 && (message.remove_node > nodes || message.add_node > nodes))
         return error_set(error, STATUS_INVALID, "expected a node from 1 to %u, or 0", nodes);
     return shell_acknowledge(ask_leader(METHOD_RANGE_MOVE, &message.base, error));
+}
+
+/* ---- Raft groups ---------------------------------------------------------------------------- */
+
+void sharding_after_line(enum status status) {
+    cluster_after_line(status);
+    if (launcher_is_outage(status) || status == STATUS_BUSY) report_unfinished_moves();
+}
+
+static void print_group_name(uint64_t group) {
+    if (group == CLOCK_GROUP)
+        puts("timestamp oracle");
+    else
+        printf("range %" PRIu64 "\n", group);
+}
+
+static enum status run_status(void *arg, const struct slice *words, struct error *error) {
+    TRY(launcher_status(arg, words, error));
+    cluster_print_groups(print_group_name);
+    return STATUS_OK;
+}
+
+enum status sharding_isolate_and_put(const struct prompt_store *keys, const struct slice *words,
+                                     struct error *error) {
+    struct range_descriptor range;
+    TRY(describe(words[2], &range, error));
+    return cluster_isolate_and_put(keys, range.id, words, error);
+}
+
+static enum status run_isolate_and_put(void *arg, const struct slice *words, struct error *error) {
+    (void)arg;
+    return sharding_isolate_and_put(&plain_keys, words, error);
 }
 
 /* ---- scans over borders --------------------------------------------------------------------- */
@@ -357,6 +404,9 @@ const struct prompt_command sharding_commands[] = {
     {"split", 2, 2, run_split, split_usage},
     {"merge", 3, 3, run_merge, merge_usage},
     {"move", 4, 4, run_move, move_usage},
+    {"cache", 1, 1, run_cache, "cache                show this client's cached descriptors"},
+    {"status", 1, 1, run_status, NULL},
+    {"isolate", 4, 4, run_isolate_and_put, NULL},
     {0},
 };
 

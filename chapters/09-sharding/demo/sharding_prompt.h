@@ -17,11 +17,17 @@ void range_print(const struct range_descriptor *range);
 
 extern const struct shell_layer sharding_layer;
 extern const struct prompt_command sharding_commands[];
+/* If set, decodes the key of a SQL table that begins a range. The text is in shell.arena. */
+extern const char *(*sharding_format_key)(struct slice key);
 
 /* For a layer's `serve`: runs a node of the assembly. */
 int sharding_serve(const struct node_assembly *assembly, int argc, char **argv);
 void sharding_open_router(void);
-unsigned sharding_find_leader(void); /* of the first range */
+/* A layer's after_line: also reports unfinished moves, which block splits and merges. */
+void sharding_after_line(enum status status);
+/* Runs `isolate leader KEY VALUE` on the key's range, and writes through `keys`. */
+enum status sharding_isolate_and_put(const struct prompt_store *keys, const struct slice *words,
+                                     struct error *error) MUST_CHECK;
 /* A layer's divide_scan. Fails as range_walk does. */
 enum status sharding_scan(struct slice start, struct slice end, shell_span_function *scan,
                           void *arg, struct error *error) MUST_CHECK;

@@ -20,7 +20,8 @@ static enum status read_at(struct slice key, hlc_timestamp timestamp,
     request.read_timestamp = timestamp;
     request.keys = keys;
     request.n_keys = 1;
-    TRY(shell_check_pair(key, SLICE_EMPTY, error));
+    bool is_sql_key = key.len > 0 && key.data[0] == 0; /* its history may be read */
+    if (!is_sql_key) TRY(shell_check_pair(key, SLICE_EMPTY, error));
     TRY(shell_route(MVCC_GET, key, &request.base, RPC_IDEMPOTENT, &bytes, error));
     const Cairn__KvGetReply *reply = shell_unpack(&cairn__kv_get_reply__descriptor, bytes, error);
     if (reply == NULL || reply->n_values != 1) return STATUS_CORRUPT;
@@ -53,11 +54,12 @@ static enum status delete_key(void *arg, struct slice key, struct error *error) 
     return shell_route(MVCC_DELETE, key, &request.base, RPC_ONCE, &reply, error);
 }
 
+/* `arg` points to the timestamp to read at, or is NULL for now. */
 static enum status scan(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
                         void *visit_arg, struct error *error) {
     Cairn__KvScan request = CAIRN__KV_SCAN__INIT;
     const Cairn__KvScanReply *page;
-    (void)arg;
+    if (arg != NULL) request.read_timestamp = *(const hlc_timestamp *)arg;
     request.end = rpc_bytes(end);
     do {
         struct slice bytes;
@@ -88,9 +90,14 @@ static const char *format_timestamp(hlc_timestamp timestamp) {
                         wall_ns % NS_PER_S / LAST_DIGIT_NS, timestamp & UINT16_MAX);
 }
 
-/* Accepts what format_timestamp prints, or its whole seconds. Returns 0 if the text is invalid. */
+/* Accepts what format_timestamp prints, or its whole seconds. The date defaults to today.
+ * Returns 0 if the text is invalid. */
 static hlc_timestamp parse_timestamp(const char *text) {
     struct tm utc = {0};
+    if (text[0] == '@' && strchr(text, 'T') == NULL) {
+        const char *now = format_timestamp(hlc_from_wall(env_wall_ns(shell.env)));
+        text = arena_printf(&shell.arena, "%.*sT%s", (int)strcspn(now, "T"), now, text + 1);
+    }
     char *rest = strptime(text, SECONDS_FORMAT, &utc);
     if (rest == NULL) return 0;
     uint64_t wall_ns = (uint64_t)timegm(&utc) * NS_PER_S;
@@ -110,6 +117,20 @@ static enum status run_get_at(void *arg, const struct slice *words, struct error
     TRY(read_at(words[1], timestamp, &version, error));
     puts(version->found ? shell_printable(rpc_slice(version->value)) : NO_SUCH_KEY);
     return STATUS_OK;
+}
+
+static enum status run_scan_at(void *arg, const struct slice *words, struct error *error) {
+    hlc_timestamp timestamp = parse_timestamp(shell_printable(words[3]));
+    const struct prompt_store *present = shell.top.keys, past = {.arg = &timestamp, .scan = scan};
+    struct slice start = words[1].len > 0 ? words[1] : SHELL_FIRST_KEY;
+    (void)arg;
+    if (timestamp == 0) return error_set(error, STATUS_INVALID, "usage: scan [START [END [@T]]]");
+    TRY(shell_check_pair(start, SLICE_EMPTY, error));
+    if (words[2].len > 0 && slice_compare(start, words[2]) >= 0) return STATUS_OK;
+    shell.top.keys = &past;
+    enum status status = shell_print_scan(start, words[2], error);
+    shell.top.keys = present;
+    return status;
 }
 
 /* A read just below a version's timestamp finds the version before it. */
@@ -156,9 +177,18 @@ static enum status run_add(void *arg, const struct slice *words, struct error *e
     return add_command(plain_cas, words, error);
 }
 
+/* Later chapters use this put too, since a transaction would retry its commit at the new leader. */
+static enum status run_isolate_and_put(void *arg, const struct slice *words, struct error *error) {
+    (void)arg;
+    return sharding_isolate_and_put(&versioned_keys, words, error);
+}
+
 const struct prompt_command version_commands[] = {
     {"versions", 2, 2, run_versions, "versions KEY         its committed versions, newest first"},
-    {"get", 3, 3, run_get_at, "get KEY @T           its value at timestamp T"},
+    {"get", 3, 3, run_get_at,
+     "get KEY @T           its value at timestamp T; T's date may be left out"},
+    {"scan", 4, 4, run_scan_at, "scan START END @T    the keys as they were at T"},
+    {"isolate", 4, 4, run_isolate_and_put, NULL},
     {"add", 3, 3, run_add, NULL},
     {0},
 };

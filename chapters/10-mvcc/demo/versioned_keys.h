@@ -9,6 +9,9 @@ extern const struct node_assembly versioned_assembly;
 extern const struct prompt_store versioned_keys;
 extern const struct prompt_command version_commands[];
 
+/* As sharding_serve, but tells the engine that its keys end in timestamps. */
+int versioned_serve(const struct node_assembly *assembly, int argc, char **argv);
+
 /* Runs `add KEY NUMBER` as a get and a compare-and-set, until that is not refused. Prints the sum.
  * INVALID: a number is not an int64. Suspends. */
 enum status add_command(cas_function *cas, const struct slice *words,
