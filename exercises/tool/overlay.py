@@ -245,15 +245,25 @@ class Overlay:
                 file.write(key)
         return path
 
+    def link_for_grading(self, program, hidden):
+        """A learner's file may call their own helper in a hidden file. Then only files that have a TODO stay hidden."""
+        try:
+            return self.link(program, hidden)
+        except Trouble:
+            written = {name for files in self.sources.values() for name, path in files.items() if 'TODO("' not in read(path)}
+            if not hidden & written:
+                raise
+            return self.link(program, hidden - written)
+
     def adopt(self, tests):
         """Has one chapter's tests run on the overlay's objects. Only the suites that hold them are linked."""
         own = {name for files in self.sources.values() for name in files}
         hidden = {step: tests[0].chapter.hidden_files(step) & own for step in {test.step for test in tests}}
         wanted = [(f"tests/{test.suite}", hidden[test.step]) for test in tests]
         with ThreadPoolExecutor(max_workers=CORES) as pool:
-            list(pool.map(lambda program: self.link(*program), dict.fromkeys(wanted)))
+            paths = {program: pool.submit(self.link_for_grading, *program) for program in dict.fromkeys(wanted)}
         for test, program in zip(tests, wanted):
-            test.program = self.link(*program)
+            test.program = paths[program].result()
         return tests
 
 
