@@ -58,7 +58,8 @@ struct raft_play {
     bool started, plain, leases, sleepy, brief, hasty, trusting, stopwatch;
     size_t founders; /* 0: the members are fixed */
     struct play_changes changes;
-    struct buf *out; /* of the command that runs */
+    bool in_pre_vote; /* the current step handles a pre-vote request */
+    struct buf *out;  /* of the command that runs */
 };
 
 /* ---- narrating ------------------------------------------------------------------------------ */
@@ -71,11 +72,19 @@ static void say_message(struct raft_play *play, uint64_t id, const char *how,
 }
 
 /* Why, in a node's own words. */
+/* The core uses the same sentences for rejected votes and rejected pre-votes. */
 static void say_decision(void *arg, const struct raft_decision *decision) {
     struct raft_play *play = arg;
-    buf_append_string(play->out, "  ");
-    raft_decision_text(decision, play->out);
-    buf_append_byte(play->out, '\n');
+    struct buf sentence = BUF_INIT;
+    raft_decision_text(decision, &sentence);
+    buf_append_byte(&sentence, '\0');
+    const char *text = (const char *)sentence.data;
+    const char *request = play->in_pre_vote ? strstr(text, "vote request") : NULL;
+    if (request != NULL)
+        buf_printf(play->out, "  %.*spre-%s\n", (int)(request - text), text, request);
+    else
+        buf_printf(play->out, "  %s\n", text);
+    buf_deinit(&sentence);
 }
 
 static void say_state(struct raft_play *play, uint64_t id) {
@@ -169,6 +178,7 @@ static void finish(struct raft_play *play, uint64_t id) {
 static void step(struct raft_play *play, uint64_t id, struct raft_event event) {
     struct node *node = &play->nodes[id];
     event.now_ns = play->now_ns - node->lag_ns;
+    play->in_pre_vote = event.message != NULL && event.message->type == RAFT_MESSAGE_PRE_VOTE;
     enum status status = raft_step(node->raft, &event, &node->update);
     if (status != STATUS_OK) buf_printf(play->out, "  %d: %s\n", (int)id, status_name(status));
 }
