@@ -1,5 +1,6 @@
 /* test_plain_replica.c - saving, replay, restart and the order of a turn (plain_replica.h). */
 #include "plain_replica_fixture.h"
+#include "wal_format.h"
 
 static void save_the_example(void) {
     request_vote(2, 1);
@@ -69,7 +70,7 @@ static void fill_the_segment(void) {
         assert_ok(plain_record_append(node.replica.wal, &record, &error), &error);
         assert_ok(wal_sync_blocking(node.replica.wal, &error), &error);
         used = room - wal_segment_room(node.replica.wal);
-    } while (room >= 2 * used);
+    } while (room - used >= used + WAL_BATCH_HEADER_BYTES);
 }
 
 EXHAUSTIVE_TEST("0.1", 1, save_returns_the_error_of_a_failed_append) {
