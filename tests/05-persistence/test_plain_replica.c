@@ -124,13 +124,13 @@ TEST("0.2", 2, replay_recovers_a_long_log) {
     tear_down();
 }
 
-EXHAUSTIVE_TEST("0.2", 0, replay_rejects_a_gap_in_the_log) {
+TEST("0.2", 0, replay_rejects_a_gap_in_the_log) {
     set_up();
-    uint64_t count = draw_below(3);
-    for (uint64_t index = 1; index <= count; index++)
-        assert_ok(replay_entry(index, 1, "a"), &error);
-    assert_holds(0, replay_entry(count + 2, 1, "b") == STATUS_CORRUPT,
-                 "an entry is missing, so replay must return STATUS_CORRUPT");
+    for (uint64_t next = 1; next <= 3; next++) {
+        assert_holds(0, replay_entry(next + 1, 1, "b") == STATUS_CORRUPT,
+                     "an entry is missing, so replay must return STATUS_CORRUPT");
+        assert_ok(replay_entry(next, 1, "a"), &error);
+    }
     tear_down();
 }
 
