@@ -68,6 +68,7 @@ TEST("1", 1, a_guest_who_comes_again_is_counted_and_not_entered_again) {
     struct guestbook *book = guestbook_new(10);
     hello(book, SLICE_LITERAL("granite"), 1);
     hello(book, SLICE_LITERAL("granite"), 2);
+    assert_int_equal(1, guestbook_count(book));
     hello(book, SLICE_LITERAL("slate"), 1);
     hello(book, SLICE_LITERAL("granite"), 3);
     expect_book(book, "granite 3, slate 1");
