@@ -51,7 +51,9 @@ static unsigned long statistic(const char *property, const char *section, const 
     return number;
 }
 
-static unsigned long log_writes(void) { return statistic("rocksdb.dbstats", "Cumulative WAL", ":"); }
+static unsigned long log_writes(void) {
+    return statistic("rocksdb.dbstats", "Cumulative WAL", ":");
+}
 
 static unsigned long log_syncs(void) {
     return statistic("rocksdb.dbstats", "Cumulative WAL", "writes,");
@@ -219,8 +221,9 @@ TEST("0.4", 0, get_returns_the_newest_value) {
 TEST("0.4", 0, keys_and_values_may_be_empty_or_long_or_hold_zero_bytes) {
     static const char zeros[70000];
     struct slice long_bytes = slice_of(zeros, sizeof(zeros));
-    struct plain_rocksdb_op ops[] = {PUT("empty value", ""), PUT("", "empty key"), PUT("a", "1"),
-                                     PUT("a\0b", "2\0x"), DELETE("a\0"), {long_bytes, long_bytes, false}};
+    struct plain_rocksdb_op ops[] = {PUT("empty value", ""), PUT("", "empty key"),
+                                     PUT("a", "1"),          PUT("a\0b", "2\0x"),
+                                     DELETE("a\0"),          {long_bytes, long_bytes, false}};
     create_store();
     assert_ok(plain_rocksdb_write(&store, ops, ARRAY_LEN(ops), &error), &error);
     for (size_t i = 0; i < ARRAY_LEN(ops); i++)
@@ -284,7 +287,8 @@ TEST("0.6", 0, flush_moves_the_memtable_into_an_sstable) {
 TEST("0.6", 4, a_failed_flush_is_reported) {
     create_store();
     make_read_only();
-    expect_failure(plain_rocksdb_flush(&store, &error), "a flush that RocksDB refused", "read only");
+    expect_failure(plain_rocksdb_flush(&store, &error), "a flush that RocksDB refused",
+                   "read only");
     close_store();
 }
 
