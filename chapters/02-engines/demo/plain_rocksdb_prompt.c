@@ -92,7 +92,11 @@ static enum status run_compact(void *arg, const struct slice *words, struct erro
     struct plain_rocksdb *store = arg;
     (void)words;
     TRY(plain_rocksdb_flush(store, error));
-    rocksdb_compact_range(store->db, NULL, 0, NULL, 0);
+    enum { FORCE = 2 }; /* also rewrite files whose keys do not overlap */
+    rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
+    rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE);
+    rocksdb_compact_range_opt(store->db, options, NULL, 0, NULL, 0);
+    rocksdb_compactoptions_destroy(options);
     return shell_acknowledge(STATUS_OK);
 }
 
