@@ -2,6 +2,7 @@
 #include "sql_batch_demo.h"
 
 #include "scan.h"
+#include "sql_calculator.h"
 
 /* ---- parsing -------------------------------------------------------------------------------- */
 
@@ -107,7 +108,8 @@ enum status sql_batch_demo_parse(struct arena *arena, struct slice line, const c
         if (++words > SQL_BATCH_DEMO_WORDS_MAX)
             return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "more than %d words",
                                  SQL_BATCH_DEMO_WORDS_MAX);
-        TRY(parse_word(&parser, slice_of(line.data + start, at - start)));
+        struct slice word = slice_of(line.data + start, at - start);
+        TRY(parse_word(&parser, sql_calculator_fold(arena, word)));
     }
     if (parser.count != 1)
         return sql_error_set(error, SQLSTATE_SYNTAX_ERROR, "expected exactly one expression");

@@ -1,6 +1,7 @@
 /* sql_calculator.c - words to values. Must not know any function or operator by name. */
 #include "sql_calculator.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "scan.h"
@@ -37,6 +38,13 @@ static bool read_quoted(struct arena *arena, struct slice line, size_t *at, stru
     return false;
 }
 
+struct slice sql_calculator_fold(struct arena *arena, struct slice text) {
+    uint8_t *folded = arena_alloc(arena, text.len);
+    for (size_t i = 0; i < text.len; i++)
+        folded[i] = (uint8_t)tolower(text.data[i]);
+    return slice_of(folded, text.len);
+}
+
 /* False at the end of the line. */
 static bool next_word(struct arena *arena, struct slice line, size_t *at, struct word *out,
                       enum status *status, struct sql_error *error) {
@@ -56,7 +64,7 @@ static bool next_word(struct arena *arena, struct slice line, size_t *at, struct
     }
     while (*at < line.len && !is_blank(line.data[*at]))
         (*at)++;
-    out->text = slice_of(line.data + start, *at - start);
+    out->text = sql_calculator_fold(arena, slice_of(line.data + start, *at - start));
     return true;
 }
 

@@ -23,4 +23,7 @@ enum status sql_calculate(struct arena *arena, struct slice line, const struct r
 enum status sql_calculator_functions(struct arena *arena, struct slice pattern, struct buf *out,
                                      struct sql_error *error) MUST_CHECK;
 
+/* A copy in lower case. As in SQL, case matters only inside quotes. */
+struct slice sql_calculator_fold(struct arena *arena, struct slice text);
+
 #endif
