@@ -5,6 +5,7 @@
 
 #include "line_editor.h"
 #include "mem.h"
+#include "naive_arithmetic.h"
 #include "prompt.h"
 #include "query_commands.h"
 #include "sql_typo.h"
@@ -23,6 +24,7 @@ static void print_help(void) {
          "plan STATEMENT      how it would be run\n"
          "STATEMENT           all four; create table adds a table as well\n"
          "tables              list the tables\n"
+         "naive 1 + 2 * 3     evaluate it in two ways that ignore precedence\n"
          "help                quit");
 }
 
@@ -53,6 +55,10 @@ static bool on_line(void *arg, const char *text) {
     }
     if (prompt_command_is(text, "tables", &rest)) {
         print_tables(arg);
+        return true;
+    }
+    if (prompt_command_is(text, "naive", &rest)) {
+        naive_arithmetic_show((const char *)rest.data);
         return true;
     }
     static const char *const steps[] = {"tokens", "tree", "bound", "plan"};

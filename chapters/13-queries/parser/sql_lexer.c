@@ -136,6 +136,8 @@ static size_t cut_name(struct sql_lexer *lexer, const uint8_t *bytes, size_t len
     return len;
 }
 
+/* Reads the keyword or identifier that starts at lexer->at. Sets the token's kind, keyword and
+ * name. The name is in lower case, and lives as long as the arena. */
 static enum status lex_word(struct sql_lexer *lexer, struct sql_token *token) {
     const uint8_t *word = lexer->text.data + lexer->at;
     size_t begin = lexer->at;
@@ -298,12 +300,11 @@ static enum status lex_punctuation(struct sql_lexer *lexer, struct sql_token *to
     return STATUS_OK;
 }
 
-/* Letters that change the string right behind them. */
-static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token *token,
-                                       bool *matched, struct sql_error *error) {
+/* Reads a string with a prefix, such as E'...', or else a word. */
+static enum status lex_word_or_string(struct sql_lexer *lexer, struct sql_token *token,
+                                      struct sql_error *error) {
     int c = byte_at(lexer, lexer->at) | 0x20;
     int next = byte_at(lexer, lexer->at + 1);
-    *matched = true;
     if (c == 'e' && next == '\'') {
         size_t begin = lexer->at++;
         return sql_lexer_string(lexer, begin, true, token, error);
@@ -322,29 +323,31 @@ static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token
     }
     int quote = c == 'u' && next == '&' ? byte_at(lexer, lexer->at + 2) : 0;
     if (quote == '\'') return sql_lexer_unicode_string(lexer, token, error);
-    *matched = quote == '"';
-    if (!*matched) return STATUS_OK;
+    if (quote != '"') return lex_word(lexer, token);
     return sql_error_set_at(error, token->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                             "identifiers with Unicode escapes (U&) are not supported");
 }
 
+/* Reads a parameter ($1), a dollar-quoted string ($$text$$), or a lone dollar sign. */
+static enum status lex_dollar(struct sql_lexer *lexer, struct sql_token *token,
+                              struct sql_error *error) {
+    if (is_digit(byte_at(lexer, lexer->at + 1))) return lex_param(lexer, token, error);
+    bool matched = false;
+    TRY(sql_lexer_dollar_string(lexer, &matched, token, error));
+    return matched ? STATUS_OK : lex_punctuation(lexer, token);
+}
+
+/* Reads the token that starts at lexer->at, which is neither white space nor the end of the text.
+ * Leaves lexer->at just after the token. */
 static enum status lex_token(struct sql_lexer *lexer, struct sql_token *token,
                              struct sql_error *error) {
     int c = byte_at(lexer, lexer->at);
-    int next = byte_at(lexer, lexer->at + 1);
-    bool matched = false;
-    if (is_name_start(c)) {
-        TRY(lex_prefixed_string(lexer, token, &matched, error));
-        return matched ? STATUS_OK : lex_word(lexer, token);
-    }
-    if (c == '"') return lex_quoted_name(lexer, token, error);
+    if (is_name_start(c)) return lex_word_or_string(lexer, token, error);
+    if (is_digit(c)) return lex_number(lexer, token, error);
+    if (c == '.' && is_digit(byte_at(lexer, lexer->at + 1))) return lex_number(lexer, token, error);
     if (c == '\'') return sql_lexer_string(lexer, lexer->at, false, token, error);
-    if (is_digit(c) || (c == '.' && is_digit(next))) return lex_number(lexer, token, error);
-    if (c == '$' && is_digit(next)) return lex_param(lexer, token, error);
-    if (c == '$') {
-        TRY(sql_lexer_dollar_string(lexer, &matched, token, error));
-        if (matched) return STATUS_OK;
-    }
+    if (c == '"') return lex_quoted_name(lexer, token, error);
+    if (c == '$') return lex_dollar(lexer, token, error);
     if (is_operator(c)) return lex_operator(lexer, token, error);
     return lex_punctuation(lexer, token);
 }

@@ -82,7 +82,7 @@ const struct ast_with *parser_with(struct parser *parser);
 struct ast_select *parser_select_with(struct parser *parser, const struct ast_with *with);
 /* What may follow a query that has been read: set operations, ORDER BY, LIMIT. */
 struct ast_select *parser_select_after(struct parser *parser, struct ast_select *first);
-/* Behind the word SELECT. */
+/* From the select list to HAVING. */
 void parser_select_clauses(struct parser *parser, struct ast_select *select);
 /* INTO t, behind the select list of `select`: sql_parser_into.c. */
 void parser_into(struct parser *parser, const struct ast_select *select);
@@ -96,7 +96,15 @@ void parser_order(struct parser *parser, struct ast_order **items, size_t *count
 void parser_direction(struct parser *parser, struct ast_order *order);
 /* What stands behind FROM. */
 void parser_from(struct parser *parser, struct ast_from ***items, size_t *count);
-/* AS label, or a bare label, behind a target. */
+/* A table, subquery or function, with its alias and any joins that follow it. */
+struct ast_from *parser_from_item(struct parser *parser);
+/* The list after GROUP BY. */
+void parser_group_keys(struct parser *parser, struct ast_select *select);
+/* [[AS] name], after a target's expression. */
+void parser_alias(struct parser *parser, struct ast_target *target);
+/* The select list, or the list after RETURNING. */
+bool parser_at_targets(struct parser *parser);
+struct ast_target parser_target(struct parser *parser);
 void parser_targets(struct parser *parser, struct ast_target **targets, size_t *count);
 
 void parser_insert(struct parser *parser, struct ast_statement *statement);

@@ -164,6 +164,21 @@ static void values_clause(struct parser *parser, struct ast_select *select) {
     } while (parser_accept_self(parser, ','));
 }
 
+/* [ALL | DISTINCT [ON (expressions)]] */
+static void distinct_clause(struct parser *parser, struct ast_select *select) {
+    select->distinct = parser_accept(parser, KW_DISTINCT);
+    if (!select->distinct) {
+        (void)parser_accept(parser, KW_ALL);
+        return;
+    }
+    if (parser_accept(parser, KW_ON)) {
+        parser_expect_self(parser, '(');
+        select->distinct_on = parser_expr_list(parser);
+        parser_expect_self(parser, ')');
+    }
+    if (!parser_at_targets(parser)) parser_syntax_error(parser);
+}
+
 /* SELECT, VALUES, TABLE, or anything in parentheses. */
 static struct ast_select *operand(struct parser *parser) {
     struct ast_select *select = NULL;
@@ -179,7 +194,9 @@ static struct ast_select *operand(struct parser *parser) {
     select = ARENA_NEW(parser->arena, struct ast_select);
     select->position = position;
     if (parser_accept(parser, KW_SELECT)) {
+        distinct_clause(parser, select);
         parser_select_clauses(parser, select);
+        if (parser_accept(parser, KW_WINDOW)) parser_windows(parser, select);
     } else if (parser_accept(parser, KW_VALUES)) {
         values_clause(parser, select);
     } else if (parser_at(parser, KW_TABLE)) {

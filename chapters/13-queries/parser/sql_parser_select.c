@@ -1,45 +1,22 @@
 /* sql_parser_select.c - SELECT: targets, FROM, grouping. What stands around it is in
- * sql_parser_query.c.
+ * sql_parser_query.c. sql_parser_clauses.c puts these parts together.
  *
  * Nesting (subqueries in FROM, parentheses around joins and around whole queries) counts toward the
  * same bound as expressions do. */
 #include "mem.h"
 #include "sql_parser_internal.h"
 
-static struct ast_from *from_item(struct parser *parser);
 static struct ast_from *joins_after(struct parser *parser, struct ast_from *left);
 
 /* ---- targets -------------------------------------------------------------------------------- */
 
 /* AS label; or, without AS, a name that cannot be taken for something else. */
-static const char *target_label(struct parser *parser) {
-    if (parser_accept(parser, KW_AS)) return parser_label(parser);
+void parser_alias(struct parser *parser, struct ast_target *target) {
     const struct sql_token *token = parser_peek(parser, 0);
-    if (token->kind == TOKEN_IDENTIFIER) return parser_label(parser);
-    if (token->kind == TOKEN_KEYWORD && sql_keyword_is_bare_label(token->keyword)) {
-        return parser_label(parser);
-    }
-    return NULL;
-}
-
-static struct ast_target target(struct parser *parser) {
-    struct ast_target result = {.position = parser_position(parser)};
-    if (parser_accept_operator(parser, "*")) {
-        result.value = parser_node(parser, AST_STAR, result.position);
-        return result;
-    }
-    result.value = parser_expr(parser);
-    if (parser_failed(parser) || result.value->kind == AST_STAR) return result;
-    result.alias_position = parser_position(parser);
-    result.name = target_label(parser);
-    return result;
-}
-
-void parser_targets(struct parser *parser, struct ast_target **targets, size_t *count) {
-    do {
-        *targets = parser_grow(parser, *targets, *count, sizeof(struct ast_target));
-        (*targets)[(*count)++] = target(parser);
-    } while (parser_accept_self(parser, ','));
+    bool is_bare = token->kind == TOKEN_IDENTIFIER ||
+                   (token->kind == TOKEN_KEYWORD && sql_keyword_is_bare_label(token->keyword));
+    target->alias_position = token->position;
+    target->name = is_bare || parser_accept(parser, KW_AS) ? parser_label(parser) : NULL;
 }
 
 /* ---- FROM ----------------------------------------------------------------------------------- */
@@ -202,7 +179,7 @@ static struct ast_from *parenthesised(struct parser *parser, struct ast_select *
             if (!parser_failed(parser)) item = joins_after(parser, item);
         }
     } else {
-        item = from_item(parser);
+        item = parser_from_item(parser);
     }
     bool table = item != NULL && item->kind == AST_FROM_TABLE;
     if (table && !parser_failed(parser)) parser_syntax_error(parser);
@@ -298,18 +275,11 @@ static struct ast_from *joins_after(struct parser *parser, struct ast_from *left
     return left;
 }
 
-static struct ast_from *from_item(struct parser *parser) {
+struct ast_from *parser_from_item(struct parser *parser) {
     parser_enter(parser);
     struct ast_from *item = joins_after(parser, from_primary(parser));
     parser_leave(parser);
     return item;
-}
-
-void parser_from(struct parser *parser, struct ast_from ***items, size_t *count) {
-    do {
-        *items = parser_grow(parser, *items, *count, sizeof(struct ast_from *));
-        (*items)[(*count)++] = from_item(parser);
-    } while (parser_accept_self(parser, ','));
 }
 
 /* ---- the clauses --------------------------------------------------------------------------- */
@@ -339,8 +309,7 @@ static struct ast_expr *group_item(struct parser *parser) {
     return node;
 }
 
-static void group_clause(struct parser *parser, struct ast_select *select) {
-    parser_expect(parser, KW_BY);
+void parser_group_keys(struct parser *parser, struct ast_select *select) {
     parser_refuse_if(parser, KW_DISTINCT, "GROUP BY DISTINCT is");
     do {
         parser_append(parser, &select->group_by, group_item(parser));
@@ -348,7 +317,7 @@ static void group_clause(struct parser *parser, struct ast_select *select) {
 }
 
 /* Is there a target list? It may be left out: SELECT FROM t. */
-static bool at_targets(struct parser *parser) {
+bool parser_at_targets(struct parser *parser) {
     const struct sql_token *token = parser_peek(parser, 0);
     if (token->kind == TOKEN_END) return false;
     if (token->kind == TOKEN_SELF) return token->self == '(';
@@ -372,31 +341,6 @@ static bool at_targets(struct parser *parser) {
     default:
         return true;
     }
-}
-
-void parser_select_clauses(struct parser *parser, struct ast_select *select) {
-    if (parser_accept(parser, KW_DISTINCT)) {
-        select->distinct = true;
-        if (parser_accept(parser, KW_ON)) {
-            parser_expect_self(parser, '(');
-            select->distinct_on = parser_expr_list(parser);
-            parser_expect_self(parser, ')');
-        }
-    } else {
-        (void)parser_accept(parser, KW_ALL);
-    }
-    if (at_targets(parser)) {
-        parser_targets(parser, &select->targets, &select->target_count);
-    } else if (select->distinct) {
-        parser_syntax_error(parser);
-    }
-    if (parser_at(parser, KW_INTO)) parser_into(parser, select);
-    if (parser_accept(parser, KW_FROM)) parser_from(parser, &select->from, &select->from_count);
-    select->has_as_of = parser_accept_as_of(parser);
-    if (parser_accept(parser, KW_WHERE)) select->where = parser_expr(parser);
-    if (parser_accept(parser, KW_GROUP)) group_clause(parser, select);
-    if (parser_accept(parser, KW_HAVING)) select->having = parser_expr(parser);
-    if (parser_accept(parser, KW_WINDOW)) parser_windows(parser, select);
 }
 
 /* TABLE t */
