@@ -54,6 +54,8 @@ uint64_t fixture_retries(struct fixture *fixture) {
     return metrics_counter(metrics, "cairn_sql_retries_total", "")->value;
 }
 
+size_t fixture_open_cursors(const struct txn *txn) { return txn->cursors; }
+
 struct test_body {
     struct client client;
     struct fixture fixture;

@@ -23,6 +23,7 @@ void fixture_stop(struct fixture *fixture);
 void fixture_spawn(struct fixture *fixture, void (*body)(void *arg), void *arg);
 void fixture_run(struct fixture *fixture);
 uint64_t fixture_retries(struct fixture *fixture);
+size_t fixture_open_cursors(const struct txn *txn);
 
 /* The body of a test as a coroutine on a fresh node; it gets a client. */
 void fixture_test(void (*body)(struct client *client));
