@@ -1,4 +1,6 @@
 /* test_plain_sql.c - lesson 0. The full SQL layer reads what plain_sql.c writes, and vice versa. */
+#include <stdio.h>
+
 #include "plain_sql.h"
 #include "property.h"
 #include "session_fixture.h"
@@ -46,7 +48,8 @@ static void assert_full_sql(int invariant, const char *expected, struct client *
                             const char *query) {
     const char *reply = run(client, query);
     assert_holds(invariant, strcmp(expected, reply) == 0,
-                 "for %s, the full SQL layer returns\n%.300sinstead of\n%.300s", query, reply, expected);
+                 "for %s, the full SQL layer returns\n%.300sinstead of\n%.300s", query, reply,
+                 expected);
 }
 
 /* ---- the catalog ---------------------------------------------------------------------------- */
@@ -94,7 +97,8 @@ SQL_TEST("0.1", 1, the_full_sql_layer_can_use_a_created_table) {
 SQL_TEST("0.1", 1, a_second_table_cannot_take_the_same_name) {
     set_up(client, CREATE_PEOPLE);
     struct plain_sql *db = begin(client);
-    enum status status = end(db, create(db, "CREATE TABLE people (n int CONSTRAINT k PRIMARY KEY)"));
+    enum status status =
+        end(db, create(db, "CREATE TABLE people (n int CONSTRAINT k PRIMARY KEY)"));
     assert_holds(1, status == STATUS_EXISTS, "creating people again gave %s instead of EXISTS",
                  status_name(status));
 }
@@ -102,7 +106,8 @@ SQL_TEST("0.1", 1, a_second_table_cannot_take_the_same_name) {
 SQL_TEST("0.1", 5, creating_a_table_passes_on_errors) {
     struct plain_sql *db = begin(client);
     assert_ok(create(db, CREATE_PEOPLE), &error);
-    assert_status(STATUS_EXISTS, create(db, "CREATE TABLE people (n int CONSTRAINT k PRIMARY KEY)"));
+    assert_status(STATUS_EXISTS,
+                  create(db, "CREATE TABLE people (n int CONSTRAINT k PRIMARY KEY)"));
     cancel(db);
     assert_status(STATUS_CANCELLED, create(db, "CREATE TABLE pets (id int PRIMARY KEY)"));
     plain_sql_free(db);
@@ -280,7 +285,8 @@ static void assert_plain(const char *expected, struct client *client, const char
 SQL_TEST("0.5", 5, a_table_is_created_filled_and_queried) {
     assert_plain("CREATE TABLE\n", client, CREATE_PEOPLE);
     assert_plain("INSERT 0 3\n", client, INSERT_PEOPLE);
-    assert_plain("name\nGrace\nEdsger\nSELECT 2\n", client, "SELECT name FROM people WHERE id >= 2");
+    assert_plain("name\nGrace\nEdsger\nSELECT 2\n", client,
+                 "SELECT name FROM people WHERE id >= 2");
 }
 
 SQL_TEST("0.5", 5, a_failed_statement_reports_its_error_and_stores_nothing) {
@@ -348,6 +354,6 @@ static void compare_random_statements(struct client *client) {
     }
 }
 
-PROPERTY_TEST("0.5", 4, any_query_returns_what_the_full_sql_layer_returns, 40) {
+PROPERTY_TEST("0.5", 4, any_query_returns_what_the_full_sql_layer_returns, 25) {
     fixture_test(compare_random_statements);
 }

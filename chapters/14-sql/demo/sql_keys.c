@@ -28,7 +28,8 @@ const char *sql_keys_format(struct slice key) {
 static bool print_row(struct listing *listing, struct slice key, struct slice value) {
     struct error error;
     struct buf text = BUF_INIT;
-    if (row_decode(&listing->decoder, key, value, &listing->row, 0, &shell.arena, &error) != STATUS_OK)
+    if (row_decode(&listing->decoder, key, value, &listing->row, 0, &shell.arena, &error) !=
+        STATUS_OK)
         return false;
     for (uint32_t i = 0; i < listing->row.column_count; i++) {
         struct sql_datum datum = sql_column_get(&listing->row.columns[i], 0);

@@ -6,7 +6,8 @@
 
 /* A key as in cli_key.h, in shell.arena. */
 const char *sql_keys_format(struct slice key);
-/* Prints up to 1,000 rows and index entries, as bytes or decoded. Suspends; fails as a scan does. */
+/* Prints up to 1,000 rows and index entries, as bytes or decoded. Suspends; fails as a scan
+ * does. */
 enum status sql_keys_print(const struct sql_table *table, bool decoded,
                            struct error *error) MUST_CHECK;
 
