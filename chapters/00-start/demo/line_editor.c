@@ -104,6 +104,13 @@ const char *line_editor_read_command(const char *prompt) {
     return "help";
 }
 
+bool line_editor_discard_unfinished(void) {
+    if (editor.edit_line == NULL && !isatty(STDIN_FILENO)) return false;
+    clearerr(stdin);
+    puts("\nThe unfinished statement was discarded.");
+    return true;
+}
+
 static const char *skip_blanks(const char *text) { return text + strspn(text, " \t"); }
 
 bool line_is(const char *line, const char *word) {

@@ -36,6 +36,10 @@ extern const char *line_editor_help_heading;
  * returns the command `help`, it prints line_editor_help_heading on a terminal. */
 const char *line_editor_read_command(const char *prompt);
 
+/* For input that ends in the middle of a statement. At a terminal, says that the statement is
+ * discarded and returns true. In a script it should run: the last semicolon is optional. */
+bool line_editor_discard_unfinished(void);
+
 /* Whether the line consists of `word`, apart from case, blanks and a final semicolon. */
 bool line_is(const char *line, const char *word);
 

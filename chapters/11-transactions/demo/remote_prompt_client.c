@@ -74,6 +74,7 @@ static const char *read_command(const struct remote_prompt_syntax *syntax, struc
         text->data[text->len - 1] = '\n';
         buf_append(text, line, strlen(line) + 1);
     }
+    if (line == NULL && line_editor_discard_unfinished()) return "";
     return (const char *)text->data;
 }
 
@@ -85,6 +86,7 @@ int remote_prompt_run(struct rpc_context *context, const char *addresses,
     int exit_status = 0;
     line_editor_greet(syntax->example);
     while (exit_status == 0 && (command = read_command(syntax, &text)) != NULL) {
+        if (command[0] == '\0') continue; /* discarded */
         if (line_is(command, "help")) {
             syntax->help(&help);
             prompt_print(&help);

@@ -1,7 +1,8 @@
 /* sql_shell.h - SQL at the shell's prompt.
  *
- * The prompt is a gateway with one SQL session; the catalog and the rows are keys in the servers'
- * ranges. A transaction holds either SQL statements or key commands, never both. */
+ * The prompt is a gateway with a SQL session for each `session NAME`; the catalog and the rows are
+ * keys in the servers' ranges. A transaction holds either SQL statements or key commands, never
+ * both. */
 #ifndef CAIRN_SQL_SHELL_H
 #define CAIRN_SQL_SHELL_H
 
@@ -14,8 +15,9 @@ extern const struct prompt_command sql_shell_commands[];
 /* The plug-ins of the prompt and the servers. A later chapter sets them before shell_main. */
 extern const struct sql_plugin *sql_shell_plugins[SQL_PLUGINS_MAX];
 
-/* A layer's open_client and intercept. */
+/* A layer's open_client, intercept and on_error. */
 void sql_shell_open(void);
 bool sql_shell_run(const char *line);
+void sql_shell_on_error(const char *line, const struct error *error);
 
 #endif

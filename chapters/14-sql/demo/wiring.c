@@ -12,5 +12,6 @@ const struct shell_layer sql_layer = {
     .commands = sql_shell_commands,
     .intercept = sql_shell_run, /* statements now run */
     .serve = serve,             /* the ranges filter and aggregate rows */
+    .on_error = sql_shell_on_error,
     .open_client = sql_shell_open,
 };
