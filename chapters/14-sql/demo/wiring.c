@@ -1,10 +1,10 @@
 /* wiring.c - the database after this chapter: SQL on the transactions and ranges below. */
 #include "query_commands.h"
-#include "sharding_prompt.h"
+#include "versioned_keys.h"
 #include "sql_cluster.h"
 #include "sql_shell.h"
 
-static int serve(int argc, char **argv) { return sharding_serve(&sql_assembly, argc, argv); }
+static int serve(int argc, char **argv) { return versioned_serve(&sql_assembly, argc, argv); }
 
 const struct shell_layer sql_layer = {
     .below = &query_layer,

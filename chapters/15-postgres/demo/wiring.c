@@ -3,7 +3,7 @@
 
 #include "line_editor.h"
 #include "pg_cluster.h"
-#include "sharding_prompt.h"
+#include "versioned_keys.h"
 
 static void open_and_greet(void) {
     sql_shell_open();
@@ -11,7 +11,7 @@ static void open_and_greet(void) {
         printf("Connect from another terminal with \"psql -h 127.0.0.1 -p %u\".\n", shell.port);
 }
 
-static int serve(int argc, char **argv) { return sharding_serve(&pg_assembly, argc, argv); }
+static int serve(int argc, char **argv) { return versioned_serve(&pg_assembly, argc, argv); }
 
 const struct shell_layer postgres_layer = {
     .below = &sql_layer,
