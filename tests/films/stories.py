@@ -59,8 +59,8 @@ REMARKS = {
         "gets entry": "Replication resumes"},
     "lost-vote": {
         "PREPARE": "Both PREPAREs are sent at once",
-        "is lost": "Both have logged a yes, so it is committed",
-        "PROBE": "The gateway does not know that, and asks",
+        "is lost": "This yes is in the log, so it still counts",
+        "PROBE": "It is committed, but the gateway must ask",
         '"committed"': "The client does not wait for DECIDE"},
     "silence-taken-for-a-yes": {
         "is lost": "A deposit has changed pear, so its range votes no",

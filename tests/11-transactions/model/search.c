@@ -1,6 +1,7 @@
 /* search.c - breadth first, with all states in memory: exact, no matter how their hashes fall. */
 #include "search.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,7 @@ struct search {
     size_t added;        /* by the current one, new or not */
     /* Telling the story: the step to this state is wanted. */
     const uint8_t *wanted;
+    uint8_t *reached; /* the same state before it is normalized */
     struct buf *story;
 };
 
@@ -71,8 +73,11 @@ void search_add(struct search *search, const void *state, const char *sentence, 
         keep(search, state);
         return;
     }
-    if (search->wanted == NULL || memcmp(search->wanted, state, search->options->state_bytes) != 0)
-        return;
+    if (search->wanted == NULL) return;
+    memcpy(search->reached, state, search->options->state_bytes);
+    search->options->normalize(search->reached);
+    if (memcmp(search->wanted, search->reached, search->options->state_bytes) != 0) return;
+    memcpy(search->reached, state, search->options->state_bytes);
     va_list arguments;
     va_start(arguments, sentence);
     char line[256];
@@ -90,11 +95,16 @@ static void tell(struct search *search, uint32_t end, struct buf *story) {
         way[length++] = at;
     }
     search->story = story;
+    search->reached = mem_dup(search->options->first_of_story, search->options->state_bytes);
     for (size_t i = length - 1; i > 0; i--) {
         search->wanted = state_at(search, way[i - 1]);
-        search->from = state_at(search, way[i]);
-        search->options->next(search, search->from);
+        uint8_t *from = mem_dup(search->reached, search->options->state_bytes);
+        search->from = from;
+        search->options->next(search, from);
+        assert(search->wanted == NULL);
+        mem_free(from);
     }
+    mem_free(search->reached);
     mem_free(way);
 }
 

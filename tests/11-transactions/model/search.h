@@ -18,6 +18,10 @@ struct search;
 struct search_options {
     size_t state_bytes;
     const void *first;
+    /* The story is replayed from this variant of `first`. Its successors may keep details that only
+     * a reader needs; `normalize` removes them. */
+    const void *first_of_story;
+    void (*normalize)(void *state);
     /* Calls search_add for each state that may come next. */
     void (*next)(struct search *search, const void *state);
     /* Nothing more has to happen. Any other state without a next one is a dead end. */

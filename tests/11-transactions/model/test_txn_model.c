@@ -117,6 +117,7 @@ static const struct model_options small_worlds[] = {
     {.programs = {TXN(A, B), TXN(B, A)}},
     {.programs = {LOCKING(A, B), TXN(0, AB)}},
     {.programs = {LOCKING(A, B), TXN(0, B), TXN(0, B)}},
+    {.programs = {TXN(0, AB), TXN(0, AB)}, .repeats = true},
     {.programs = {TXN(AB, AB), TXN(AB, AB)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, 0), POINT_READ(A)}},
     {.programs = {TXN(A, A), TXN(A, A), POINT_READ(A)}, .elections = 1},
@@ -162,6 +163,16 @@ static void tell_story(int rule, const struct buf *story, size_t steps) {
     }
 }
 
+static void expect_distinct_timestamps(const char *story) {
+    static const char phrase[] = "gets timestamp ";
+    bool issued[UINT8_MAX + 1] = {false};
+    for (const char *at = strstr(story, phrase); at != NULL; at = strstr(at + 1, phrase)) {
+        uint8_t timestamp = (uint8_t)strtoul(at + strlen(phrase), NULL, 10);
+        if (issued[timestamp]) fail_msg("timestamp %d is issued twice:\n%s", timestamp, story);
+        issued[timestamp] = true;
+    }
+}
+
 /* The rule of that name; all of them are listed if there is none. */
 static int choose_rule(const char *name) {
     for (int rule = 1; rule < MODEL_RULE_COUNT; rule++)
@@ -182,6 +193,12 @@ TEST("1", 0, without_any_one_of_the_rules_some_story_goes_wrong) {
         if (steps == 0)
             fail_msg("rule %d is not needed: %s", rules[rule].number, rules[rule].sentence);
         tell_story(rule, &story, steps);
+        buf_append_byte(&story, 0);
+        expect_distinct_timestamps((const char *)story.data);
+        if (rule == MODEL_REFUSALS_RECORDED) {
+            assert_non_null(strstr((const char *)story.data, "a second request"));
+            assert_null(strstr((const char *)story.data, "probe"));
+        }
         buf_deinit(&story);
     }
 }

@@ -239,6 +239,8 @@ static bool somebody_wants_to_know(const struct world *world, int t) {
  * there, is final. */
 void probe(struct search *search, const struct world *world, int t, int key) {
     const struct seat *seat = &world->place[key].seat[t];
+    /* The story about unrecorded rejections should not take a shortcut through a recorded one. */
+    if (dropped(world, MODEL_REFUSALS_RECORDED) && world->txn[t].letter[key] == ON_ITS_WAY) return;
     if (!somebody_wants_to_know(world, t) || !part_at(&world->txn[t], key)) return;
     if (record_at(world, t, key) != NO_RECORD) return;
     struct world next = *world;

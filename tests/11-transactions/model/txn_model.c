@@ -47,8 +47,12 @@ enum search_end model_run(const struct model_options *options, size_t *states, s
         for (int key = 0; key < MODEL_KEYS && options->repeats; key++)
             if (txn->writes != 0 && has(keys_of(txn), key)) first.repeats[key] |= bit(t);
     }
+    struct world first_of_story = first;
+    first_of_story.next_timestamp = 1;
     struct search_options search = {.state_bytes = sizeof(first),
                                     .first = &first,
+                                    .first_of_story = &first_of_story,
+                                    .normalize = world_normalize,
                                     .next = next_worlds,
                                     .is_over = world_is_over,
                                     .verdict = world_verdict,

@@ -17,6 +17,7 @@ static inline bool dropped(const struct world *world, enum model_rule rule) {
     return world->without == rule;
 }
 static inline uint8_t new_ticket(const struct world *world) {
+    if (world->next_timestamp != 0) return world->next_timestamp;
     return (uint8_t)(world_last_ticket(world) + 1);
 }
 

@@ -1,6 +1,7 @@
 /* txn_world.c - looking at a state, and making equal what makes no difference. */
 #include "txn_world.h"
 
+#include <assert.h>
 #include <string.h>
 
 uint8_t part_at(const struct txn *txn, int key) {
@@ -181,11 +182,20 @@ static void number_tickets(struct world *world) {
 }
 
 void world_simplify(struct world *world) {
+    if (world->next_timestamp != 0 && world_last_ticket(world) >= world->next_timestamp)
+        world->next_timestamp++;
     for (int t = 0; t < MODEL_TXNS; t++) {
         forget_decided(world, t);
         forget_aborted_reads(&world->txn[t]);
     }
     forget_deposed(world);
     simplify_known(world);
+    if (world->next_timestamp == 0) number_tickets(world);
+}
+
+void world_normalize(void *state) {
+    struct world *world = state;
+    assert(world->next_timestamp <= TICKETS);
+    world->next_timestamp = 0;
     number_tickets(world);
 }

@@ -60,6 +60,8 @@ struct world {
     uint8_t joined;                         /* both keys lie in one range */
     uint8_t elections, floors;              /* that may still happen */
     uint8_t without;                        /* enum model_rule */
+    /* 0 during the search. In a story, timestamps are neither renumbered nor reused. */
+    uint8_t next_timestamp;
 };
 
 /* ---- sets of keys and of transactions -------------------------------------------------------- */
@@ -102,5 +104,7 @@ const char *world_verdict(const void *world);
 /* The same world with what no longer matters set to 0, and tickets numbered 1, 2, 3: only their
  * order counts. */
 void world_simplify(struct world *world);
+/* Turns a state of a story into the state of the search. */
+void world_normalize(void *world);
 
 #endif

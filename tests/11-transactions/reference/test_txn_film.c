@@ -51,6 +51,15 @@ static void answered(struct kv_call *call, enum status status, struct slice repl
     tapped.from->done(tapped.from, status, reply, error);
 }
 
+/* Requests for votes are recorded as they leave the gateway, to show that they are concurrent. */
+static enum message_fate depart(void *arg, uint32_t command, size_t range) {
+    (void)arg;
+    if (command == TXN_PREPARE || command == TXN_PROBE)
+        record(GATEWAY, range == 0 ? APPLE : PEAR, command == TXN_PREPARE ? "PREPARE" : "PROBE",
+               false);
+    return MESSAGE_ARRIVES;
+}
+
 static void arrive(struct kv *kv, struct kv_call *call) {
     struct tap *tap = CONTAINER_OF(kv, struct tap, kv);
     enum lane lane = tap == taps ? APPLE : PEAR;
@@ -59,9 +68,7 @@ static void arrive(struct kv *kv, struct kv_call *call) {
             cairn__txn_decide__unpack(NULL, call->payload.len, call->payload.data);
         record(GATEWAY, lane, decide->commit_timestamp ? "DECIDE commit" : "DECIDE abort", false);
         cairn__txn_decide__free_unpacked(decide, NULL);
-    } else if (call->command == TXN_PREPARE || call->command == TXN_PROBE) {
-        record(GATEWAY, lane, call->command == TXN_PREPARE ? "PREPARE" : "PROBE", false);
-    } else {
+    } else if (call->command != TXN_PREPARE && call->command != TXN_PROBE) {
         kv_start(tap->range, call);
         return;
     }
@@ -105,6 +112,7 @@ static enum status transfer(bool deposit, const char *name) {
         stage.ranges[i].kv = &taps[i].kv;
     }
     range_kv_delay(stage.kv, NS_PER_MS);
+    range_kv_judge(stage.kv, depart, NULL);
     has_lost_a_vote = false;
     record(CLIENT, GATEWAY, "COMMIT", false);
     enum status status = commits(txn);
