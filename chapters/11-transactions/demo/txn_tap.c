@@ -51,9 +51,12 @@ static void print_answer(struct txn_tap *tap, const struct kv_call *call, enum s
 }
 
 static void forget_earlier_commit(struct txn_tap *tap, struct slice payload) {
-    Cairn__TxnCommit *commit = cairn__txn_commit__unpack(NULL, payload.len, payload.data);
-    struct txn_id id = leader_txn_id(commit->commit_id);
-    cairn__txn_commit__free_unpacked(commit, NULL);
+    struct arena arena;
+    arena_init(&arena, 0);
+    const Cairn__TxnCommit *commit =
+        (const Cairn__TxnCommit *)rpc_unpack(&cairn__txn_commit__descriptor, payload, &arena);
+    struct txn_id id = commit != NULL ? leader_txn_id(commit->commit_id) : tap->last_commit;
+    arena_deinit(&arena);
     if (!txn_id_equal(id, tap->last_commit)) buf_clear(&tap->lines);
     tap->last_commit = id;
 }

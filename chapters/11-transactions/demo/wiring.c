@@ -2,7 +2,7 @@
 #include "txn_cluster.h"
 #include "txn_keys.h"
 
-static int serve(int argc, char **argv) { return sharding_serve(&txn_assembly, argc, argv); }
+static int serve(int argc, char **argv) { return versioned_serve(&txn_assembly, argc, argv); }
 
 static void open_gateway(void) {
     static struct txn_tap_story story;
