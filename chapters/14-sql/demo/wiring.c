@@ -1,8 +1,8 @@
 /* wiring.c - the database after this chapter: SQL on the transactions and ranges below. */
 #include "query_commands.h"
-#include "versioned_keys.h"
 #include "sql_cluster.h"
 #include "sql_shell.h"
+#include "versioned_keys.h"
 
 static int serve(int argc, char **argv) { return versioned_serve(&sql_assembly, argc, argv); }
 

@@ -1,5 +1,5 @@
-/* sql_keys.c - decodes the stored pairs of a table with its descriptor. */
-#include "sql_keys.h"
+/* table_keys.c - decodes the stored pairs of a table with its descriptor. */
+#include "table_keys.h"
 
 #include <stdio.h>
 
@@ -17,7 +17,7 @@ struct listing {
     size_t count;
 };
 
-const char *sql_keys_format(struct slice key) {
+const char *table_keys_format(struct slice key) {
     struct buf text = BUF_INIT;
     cli_key_print(key, &text);
     const char *copy = arena_string(&shell.arena, buf_slice(&text));
@@ -52,7 +52,7 @@ static bool print_entry(const struct sql_table *table, const struct sql_index *i
     row_key_prefix(&row_key, sql_table_storage(table), SQL_PRIMARY_INDEX_ID);
     buf_append_slice(&row_key, primary_key);
     sql_shard_key(table, &row_key);
-    printf("entry of %s for row %s\n", index->name, sql_keys_format(buf_slice(&row_key)));
+    printf("entry of %s for row %s\n", index->name, table_keys_format(buf_slice(&row_key)));
     buf_deinit(&row_key);
     return true;
 }
@@ -77,12 +77,12 @@ static bool print_pair(void *arg, struct slice key, struct slice value) {
         printf("... (more than %d)\n", PAIRS_MAX);
         return false;
     }
-    printf("%s: ", sql_keys_format(key));
+    printf("%s: ", table_keys_format(key));
     if (!print_meaning(listing, key, value)) puts(shell_printable(value));
     return true;
 }
 
-enum status sql_keys_print(const struct sql_table *table, bool decoded, struct error *error) {
+enum status table_keys_print(const struct sql_table *table, bool decoded, struct error *error) {
     uint8_t first[sizeof(uint64_t)], next[sizeof(uint64_t)];
     store_u64be(first, sql_table_storage(table));
     store_u64be(next, sql_table_storage(table) + 1);
