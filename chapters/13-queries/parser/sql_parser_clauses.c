@@ -19,7 +19,7 @@ struct ast_target parser_target(struct parser *parser) {
 }
 
 /* targets = target {"," target}
- * Appends to the array *targets, which has *count elements. */
+ * Fills the array *targets and its *count, which start as NULL and 0. */
 void parser_targets(struct parser *parser, struct ast_target **targets, size_t *count) {
     do {
         *targets = parser_grow(parser, *targets, *count, sizeof(struct ast_target));
@@ -29,7 +29,7 @@ void parser_targets(struct parser *parser, struct ast_target **targets, size_t *
 }
 
 /* from = from_item {"," from_item}
- * Appends to the array *items, which has *count pointers. */
+ * Fills the array of pointers *items and its *count, which start as NULL and 0. */
 void parser_from(struct parser *parser, struct ast_from ***items, size_t *count) {
     do {
         *items = parser_grow(parser, *items, *count, sizeof(struct ast_from *));
