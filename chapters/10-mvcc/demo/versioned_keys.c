@@ -54,7 +54,7 @@ static enum status delete_key(void *arg, struct slice key, struct error *error) 
     return shell_route(MVCC_DELETE, key, &request.base, RPC_ONCE, &reply, error);
 }
 
-/* `arg` points to the timestamp to read at, or is NULL for now. */
+/* `arg` points to the timestamp to read at; NULL reads the latest versions. */
 static enum status scan(void *arg, struct slice start, struct slice end, prompt_visitor *visit,
                         void *visit_arg, struct error *error) {
     Cairn__KvScan request = CAIRN__KV_SCAN__INIT;
