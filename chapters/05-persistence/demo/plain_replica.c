@@ -34,7 +34,7 @@ enum status plain_replica_replay(void *arg, uint64_t position, uint8_t type, str
         return STATUS_OK;
     }
     if (record.index > state->count + 1)
-        return error_set(error, STATUS_CORRUPT, "entry %zu is missing", state->count + 1);
+        return error_set(error, STATUS_CORRUPT, "the log has a gap after entry %zu", state->count);
 
     state->count = (size_t)record.index - 1; /* drops the entries that this one replaces */
     MEM_GROW(state->entries, state->count, state->capacity);
