@@ -147,7 +147,7 @@ class Book:
         self.pages = written_pages()
         self.made = {}  # page made for a folder or a film: its text
         self.linked_sources = {}  # path: its text
-        self.exercises = {chapter.path(file): chapter for chapter in map(Chapter, with_holes()) for file in chapter.files}
+        self.exercises = {file: chapter for chapter in map(Chapter, with_holes()) for file in chapter.files}
         self.broken = []  # (page, link)
         self.sources = {}  # name: the files of that name
         for top in ("lib", "chapters", "final"):
@@ -179,9 +179,9 @@ class Book:
         self.linked_sources[path] = read(path)
         return path + ".html"
 
-    def stub_page(self, path):
+    def stub_page(self, name):
         """The file as `make start` creates it."""
-        chapter, name = self.exercises[path], os.path.basename(path)
+        chapter = self.exercises[name]
         stub = f"{chapter.exercise}/src/{name}"
         if stub not in self.linked_sources:
             self.linked_sources[stub] = chapter.skeleton(name)
@@ -195,7 +195,7 @@ class Book:
         if len(found) != 1:
             return None
         sets_task = page in route.stops() or page.startswith("exercises/") or page.endswith("/lab.md")
-        return self.stub_page(found[0]) if sets_task and found[0] in self.exercises else self.source_page(found[0])
+        return self.stub_page(name) if sets_task and name in self.exercises else self.source_page(found[0])
 
     def folder_page(self, path):
         name = os.path.join(path, "README.md")
