@@ -20,7 +20,7 @@ from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
 PASSED, OPEN, OPTIONAL, TAKEN, EDITED = "#", ".", "-", "s", "~"
 STATES = {PASSED: "passed", TAKEN: "solution taken", EDITED: "edited after passing", OPEN: "to do"}
-WIDTHS = (13, 32, 8, 28)  # of the columns
+WIDTHS = (13, 31, 8, 28)  # of the columns
 NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
@@ -73,7 +73,7 @@ def challenges_of(subject: Subject) -> list[Challenge]:
 
 def row(*cells: list[str]) -> Iterator[str]:
     """A cell has several items, and continues on the next line if they do not fit."""
-    texts = ["  ".join(item.replace(" ", NO_BREAK) for item in cell) for cell in cells]
+    texts = ["  ".join(item.replace(" ", NO_BREAK) for item in cell).replace(")  ", ") ") for cell in cells]
     columns = [textwrap.wrap(text, width - 1, break_long_words=False, break_on_hyphens=False)
                for text, width in zip(texts, WIDTHS)]
     for line in itertools.zip_longest(*columns, fillvalue=""):
