@@ -49,6 +49,12 @@ def for_exercises(root: Path) -> set[str]:
     return names
 
 
+def for_labs(root: Path) -> set[str]:
+    """The functions that a lab's page names, and those that its stub and its second solution use."""
+    return found(r"\w+_\w+", [*root.glob("chapters/*/lab.md"), *root.glob("exercises/labs/stubs/*.c"),
+                              *root.glob("exercises/labs/alternates/*.c")]) & all_functions(root)
+
+
 def all_functions(root: Path) -> set[str]:
     return functions(path for top in ("chapters", "final") for path in root.glob(f"{top}/**/*.h"))
 
@@ -61,7 +67,7 @@ def offered(root: Path) -> Names:
         "libcairn": functions(root.glob("final/client/cairn.h")),
         "project": functions(root.glob("exercises/project/host/*.h")),
         "lib": library,
-        "exercise": for_exercises(root) - library,
+        "exercise": (for_exercises(root) | for_labs(root)) - library,
         "cairnd": found(FLAG, root.glob("final/**/cairnd*.c")),
         "cairn": found(FLAG, [*root.glob("final/**/cairn.c"), *root.glob("final/**/cli_commands.c"),
                               *root.glob("final/**/cli_flags.c")]),

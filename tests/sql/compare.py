@@ -23,7 +23,7 @@ from generators.random_switches import SWITCHES
 
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
-LAST_RELEASE = "9714d723"
+LAST_RELEASE = "294fa7ce"
 CONFIRMATIONS = 3
 
 
