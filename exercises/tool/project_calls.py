@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import collections
 import math
+import re
 import statistics
 import textwrap
 from dataclasses import dataclass, field
@@ -14,6 +15,8 @@ from project_record import Blocks, Frame, Frames
 
 ROUTINE_SHARE = 0.95  # a line that runs for so many of all messages only dispatches them
 FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, FOCUS_FRAMES, LINE_WIDTH = 24, 10, 3, 124
+# Functions that save or load state are recognized by a word of their name.
+PERSISTENCE = re.compile(r"(^|_)(save|load|restore|snapshot|persist|recover|replay|(de)?seriali[sz]e|(en|de)code)")
 
 
 @dataclass(eq=False)
@@ -152,9 +155,14 @@ class Calls:
         if 0 < len(shown) < len(call.lines):
             yield f"{indent}      (the film has the {len(call.lines) - len(shown)} other lines that ran)"
 
-    def describe(self, paths: Sequence[Blocks], room: int, stopped_at: Frames = (), focus: Frames = ()) -> list[str]:
+    def describe(self, paths: Sequence[Blocks], room: int, stopped_at: Frames = (), focus: Frames = (),
+                 with_persistence: bool = False) -> list[str]:
         """For the terminal: about `room` source lines. The other functions are only named. `focus` is the call stack
-        of the write, message or timer that the reader should look at."""
+        of the write, message or timer that the reader should look at. `with_persistence` adds all functions that save
+        or load state: what one of them omits leaves no rare line to rank it by."""
         roots = self.tree(paths, stopped_at)
         unfolded = self.choose_unfolded(roots, room, stopped_at or focus)
+        if with_persistence:
+            unfolded |= {call for root in roots for _, call in root.walk()
+                         if PERSISTENCE.search(call.function) and call.lines - self.printed}
         return [f"      {line}" for root in roots for line in self.describe_call(root, unfolded, "")]

@@ -21,10 +21,10 @@ def subject_of(handler: Event) -> Event:
 
 
 def describe_handler(inquiry: Investigation, handler: Event, room: int, stopped_at: Frames = (),
-                     focus: Frames = ()) -> list[str]:
+                     focus: Frames = (), with_persistence: bool = False) -> list[str]:
     inquiry.selection.unfolded.add(subject_of(handler))
     inquiry.described.add(handler)
-    tree = inquiry.replay.calls.describe([*handler.ran, *handler.continued], room, stopped_at, focus)
+    tree = inquiry.replay.calls.describe([*handler.ran, *handler.continued], room, stopped_at, focus, with_persistence)
     return [numbered(subject_of(handler)), *tree]
 
 
@@ -84,7 +84,8 @@ def last_turn(inquiry: Investigation) -> Sections:
     messages = [each for each in causes if each.kind != "disk" and first.kind != "apply"]
     lines = [numbered(each) for each in messages[-CAUSES_SHOWN:]]
     for handler in handlers:
-        lines += describe_handler(inquiry, handler, OTHER_LINES if applied else MAIN_LINES, stack)
+        lines += describe_handler(inquiry, handler, OTHER_LINES if applied else MAIN_LINES, stack,
+                                  with_persistence=handler.kind == "boot")
     return {f"What led to it, and what node {node} ran in its last turn": lines, **origin_of(inquiry, first)}
 
 
@@ -105,7 +106,8 @@ def earlier_turns(inquiry: Investigation) -> Sections:
             if handler.kind != "boot":  # which has a band in the film
                 inquiry.selection.marks.setdefault(subject_of(handler), text[0].upper() + text[1:])
             room = OTHER_LINES if handler.kind == "apply" else MAIN_LINES
-            lines += describe_handler(inquiry, handler, room, focus=writes[-1].stack if writes else ())
+            lines += describe_handler(inquiry, handler, room, focus=writes[-1].stack if writes else (),
+                                      with_persistence=True)
         sections[f"At {us // 1000 / 1000:.3f} s, {text}"] = lines
     return sections
 

@@ -115,4 +115,6 @@ def print_failure(program: Path, scenario: Scenario, failure: Failure, options: 
     lines += [f"trace: {failure.trace}", f"film:  {failure.film}", f"read:  {page}"]
     if "STAGE" in options and (step := step_of(options)):
         lines += [f"       or type along: {each}" for each in walkthrough_pages(step.stage)[step.number - 1:][:1]]
+    symptom = failure.message.split("\n")[0]
+    lines += ["", textwrap.fill(f"The symptom was: {symptom}", 110)]
     print(textwrap.indent("\n".join([*lines, ""]), "     "), flush=True)
