@@ -117,9 +117,12 @@ def grade(lab: Lab) -> bool:
 
 
 def main(given: dict[str, str]) -> int:
-    lab = next((each for each in LABS if given.get("CH") in (each.number, each.chapter)), None)
+    choices = [f"  make lab CH={each.number}   {each.title}" for each in LABS]
+    if not given.get("CH"):
+        print("The labs:", *choices, sep="\n")
+        return 0
+    lab = next((each for each in LABS if given["CH"].zfill(2) in (each.number, each.chapter)), None)
     if not lab:
-        choices = [f"  make lab CH={each.number}   {each.title}" for each in LABS]
         raise Trouble("\n".join(["name a chapter that has a lab:", *choices]))
     if os.path.exists(lab.path):
         return 0 if grade(lab) else 1

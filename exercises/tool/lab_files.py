@@ -7,6 +7,7 @@ import re
 from types import SimpleNamespace
 from typing import NamedTuple
 
+import cfile
 import learner
 from chapter import LEARNERS, read
 
@@ -56,6 +57,9 @@ class Lab(NamedTuple):
 
     def was_edited(self) -> bool:
         return bool(learner.load_marks(FOLDER).get(self.number, {}).get("digest") != self.digest())
+
+    def is_written(self) -> bool:
+        return not re.search(r'\bTODO\s*\(', cfile.blank_noise(read(self.path)))
 
     def has_passed(self) -> bool:
         return not self.was_edited() and self.groups_passed() == len(self.groups())
