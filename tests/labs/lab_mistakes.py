@@ -24,6 +24,17 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("reads a link twice", "01", "return gap;", "if (gap.before) gap.after = gap.before->next; return gap;",
      4, "in the middle of a reader"),
     ("never rotates", "01", "prng_u64(&table->prng)", "0", 5, "over the limit"),
+    ("truncates long keys", "01", "slice_of(bytes, key.len)", "slice_of(bytes, (uint16_t)key.len)", 1, "70000 bytes"),
+    ("truncates marks", "01", "return table->retired_count;", "return (uint16_t)table->retired_count;",
+     4, "only two entries"),
+    ("shares a search between readers", "01", "it->node = find_gap(it->table, BEFORE_KEY, key).before;",
+     """static link_t found;
+        atomic_store(&found, find_gap(it->table, BEFORE_KEY, key).before);
+        it->node = found;""", 4, "reader 2 runs in the middle"),
+    ("has too shallow an index", "01", "struct gap gap = {0}; for (struct memtable_node *at = table->root; at;) {",
+     """struct gap gap = {0};
+        for (struct memtable_node *at = table->root; count_of(at) > count_of(table->root) / 1000;) {""",
+     5, "with 300000 keys"),
 
     ("does not copy the descriptor", "09", "range_descriptor_copy(range)", "range",
      1, r"after it was freed.*src/range_directory.c:\d+"),
@@ -31,12 +42,20 @@ MISTAKES = [Mistake(*fields) for fields in [
     ("accepts an equal epoch", "09", "epoch >= epoch", "epoch > epoch", 3, "is true, expected false"),
     ("inherits any leader", "09", "&& tree->entry.range->id == successor->range->id", "", 3, "the leader of"),
     ("is unbalanced", "09", "prng_u64(&directory->prng)", "0", 4, "over the limit"),
+    ("makes the newest entry the root", "09", "prng_u64(&directory->prng)", "directory->count", 4, "per lookup"),
+    ("truncates ids", "09", "tree->entry.range->id == successor->range->id",
+     "(int)tree->entry.range->id == (int)successor->range->id", 3, "the leader of"),
     ("shifts an array", "09", "directory->count++;",
      "static void *array[10002]; memmove(array + 1, array, directory->count++ * sizeof(void *) / 2);",
      4, "over the limit"),
 
     ("reads a neighbour", "10", "!slice_has_prefix(engine_iterator_key(points->it), prefix)", "false",
      1, "mvcc_points_read.*expected"),
+    ("truncates timestamps", "10", "out->timestamp = at.timestamp;", "out->timestamp = (uint32_t)at.timestamp;",
+     1, "large keys"),
+    ("subtracts timestamps", "10", "scan->at.timestamp > scan->options.timestamp",
+     "scan->options.timestamp != UINT64_MAX && (int)(scan->at.timestamp - scan->options.timestamp) > 0",
+     2, "large keys"),
     ("drops the snapshot", "10", "reader->snapshot, .flags", "NULL, .flags", 2, "reader->snapshot"),
     ("takes its own timestamp for newer", "10", "timestamp > scan->options", "timestamp >= scan->options", 2, "newer"),
     ("returns the oldest version", "10", "return seek(scan, &scan->prefix, false);", "return true;", 3, "reverse"),
@@ -53,13 +72,19 @@ MISTAKES = [Mistake(*fields) for fields in [
      """int64_t sql_abbreviate(const struct sql_column *, uint32_t, struct slice *);
         struct slice pivot = SLICE_LITERAL("z");
         if (is_null || sql_abbreviate(x, a->row, &pivot) == sql_abbreviate(y, b->row, &pivot)) continue;
-        int order = sql_column_compare(x, a->row, y, b->row);""", 1, "aluminium sulfate is expected"),
+        int order = sql_column_compare(x, a->row, y, b->row);""", 1, "every type.*expected #"),
+    ("truncates row numbers", "14", "uint32_t source;", "uint16_t source;", 1, "70000 rows"),
+    ("compares floats as C does", "14", "if (order != 0) return",
+     """if (x->type == SQL_FLOAT8)
+            order = (x->floats[a->row] > y->floats[b->row]) - (x->floats[a->row] < y->floats[b->row]);
+        if (order != 0) return""", 1, "NaN"),
     ("leaks an arena", "14", "arena_deinit(&sorter->output_memory);", "", 1, r"never freed.*src/sql_sorter.c:\d+"),
     ("leaks an array", "14", "mem_free(sorter->runs);", "", 2, r"never freed.*src/sql_sorter.c:\d+"),
     ("returns too much at once", "14", "&& memory->used_bytes < limit_bytes", "", 2, "budget is 2 MB"),
     ("borrows from a tape", "14", "stored > 0 ? NULL : memory", "NULL", 2, "freed|other text"),
     ("opens all runs at once", "14", "enum { OUTPUT", "#define SQL_SPILL_WAYS 1000\nenum { OUTPUT",
      2, "many runs.*53200"),
+    ("truncates wanted", "14", "make_room(sorter, wanted,", "make_room(sorter, (uint32_t)wanted,", 3, "wanted = "),
     ("ignores wanted", "14", "row_count / 2 > wanted", "row_count == 0", 3, "53200"),
     ("ignores a failed read", "14", "TRY(sql_tape_next(sorter->runs[run].tape, &batch, error));",
      "if (sql_tape_next(sorter->runs[run].tape, &batch, error)) batch = NULL;", 4, "temporary file fails"),

@@ -73,7 +73,7 @@ void skip_scan_init(struct skip_scan *scan, const struct store_reader *reader,
 
 void skip_scan_deinit(struct skip_scan *scan) {
     end_run(scan);
-    mvcc_scan_free(scan->rows);
+    if (scan->rows != NULL) mvcc_scan_free(scan->rows);
     buf_deinit(&scan->probe);
     buf_deinit(&scan->run.from);
     buf_deinit(&scan->run.to);

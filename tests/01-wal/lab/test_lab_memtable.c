@@ -9,6 +9,7 @@
 #include "property.h"
 
 enum { CHANGES_MAX = 24, KEY_BYTES = 12, STRIDE = 7919 /* a prime, for scattering keys */ };
+enum { LARGE_CASE_STEPS = 200000000 };
 
 static int draw_key(void) { return (int)draw_below(MODEL_KEYS); }
 
@@ -75,6 +76,33 @@ TEST("1", 1, the_comparator_decides_equality_and_entries_may_be_large) {
     assert_slice_equal(bytes, value);
     assert_model(1, true, memtable_remove(table, SLICE_LITERAL("ad")));
     memtable_free(table);
+}
+
+/* Lengths beyond 8, 16 and 24 bits. The database stores values of up to 16 MiB and a few bytes. */
+EXHAUSTIVE_TEST("1", 1, long_keys_may_differ_only_in_their_last_byte) {
+    static const size_t lengths[] = {20, 300, 70000, (16 << 20) + 100};
+    size_t value_len = draw_from(lengths), key_len = value_len < 70000 ? value_len : 70000;
+    uint8_t *key = memset(mem_alloc(key_len), 'k', key_len);
+    uint8_t *value = memset(mem_alloc(value_len), 'v', value_len);
+    note("two keys of %zu bytes are put, with values of %zu bytes", key_len, value_len);
+    lab_allow(LARGE_CASE_STEPS);
+    struct memtable *table = memtable_new(NULL);
+    for (uint8_t last = 0; last < 2; last++) {
+        key[key_len - 1] = value[value_len - 1] = last;
+        assert_status(STATUS_OK,
+                      memtable_put(table, slice_of(key, key_len), slice_of(value, value_len)));
+    }
+    for (uint8_t last = 0; last < 2; last++) {
+        struct slice found;
+        key[key_len - 1] = value[value_len - 1] = last;
+        assert_holds(1, memtable_get(table, slice_of(key, key_len), &found),
+                     "memtable_get does not find key %d", last + 1);
+        assert_holds(1, slice_equal(slice_of(value, value_len), found),
+                     "key %d has another value, of %zu bytes", last + 1, found.len);
+    }
+    memtable_free(table);
+    mem_free(key);
+    mem_free(value);
 }
 
 /* ---- iterators ------------------------------------------------------------------------------ */
@@ -299,6 +327,28 @@ PROPERTY_TEST("4", 3, reclaim_frees_exactly_what_was_removed_before_the_mark, 20
     memtable_free(model.table);
 }
 
+TEST("4", 3, a_mark_protects_its_entries_however_many_were_replaced) {
+    enum { PUTS = 70000 };
+    struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
+    struct slice key = SLICE_LITERAL("a"), held;
+    note("one key is put %d times; a reader takes a mark and gets it; it is put once more", PUTS);
+    lab_allow(LARGE_CASE_STEPS);
+    for (int i = 0; i < PUTS; i++)
+        assert_status(STATUS_OK, memtable_put(table, key, SLICE_LITERAL("old")));
+    assert_holds(3, memtable_bytes(table) > (size_t)4 * PUTS,
+                 "memtable_bytes is only %zu, but nothing was reclaimed", memtable_bytes(table));
+    uint64_t mark = memtable_mark(table);
+    assert_model(3, true, memtable_get(table, key, &held));
+    assert_status(STATUS_OK, memtable_put(table, key, SLICE_LITERAL("new")));
+    note("memtable_reclaim(table, mark)");
+    memtable_reclaim(table, mark);
+    assert_slice_equal(SLICE_LITERAL("old"), held);
+    assert_holds(3, memtable_bytes(table) <= 2 * (key.len + held.len + ENTRY_OVERHEAD_BYTES),
+                 "memtable_bytes is %zu, but only two entries should remain",
+                 memtable_bytes(table));
+    memtable_free(table);
+}
+
 PROPERTY_TEST("4", 3, entries_that_wait_to_be_reclaimed_count_towards_the_limit, 30) {
     struct model model = model_new(MEMTABLE_CONCURRENT, 4000);
     for (size_t i = 0; draw_more(i, 2 * CHANGES_MAX); i++)
@@ -430,10 +480,76 @@ PROPERTY_TEST("4", 3, the_writer_may_run_between_any_two_steps_of_a_reader, 300)
     memtable_free(race.before.table);
 }
 
+/* A reader makes one of the calls of enum read_kind, or one of these. */
+enum { NEXT = READ_KINDS, PREV, SCAN, CALLS };
+
+struct concurrent_reader {
+    const struct model *model;
+    int call, key;
+    struct memtable_iterator it; /* on `key`, for NEXT and PREV */
+    int steps_until_start;
+};
+
+static struct concurrent_reader draw_reader(struct model *model, const char *name, int call) {
+    static const char *const names[] = {"next", "prev", "scan"};
+    struct concurrent_reader reader = {.model = model, .call = call, .key = draw_key()};
+    if (call == NEXT || call == PREV) reader.it = put_and_seek(model, reader.key);
+    if (call < READ_KINDS)
+        note("%s will call %s", name,
+             describe_read(model, (struct read){(enum read_kind)call, reader.key}));
+    else
+        note("%s will call memtable_%s from %s", name, names[call - NEXT],
+             quoted(model_key(model, reader.key)));
+    return reader;
+}
+
+static void check_reader(const struct concurrent_reader *reader, const char *name) {
+    const struct model *model = reader->model;
+    if (reader->call < READ_KINDS) {
+        struct read read = {(enum read_kind)reader->call, reader->key};
+        expect_result(name, model_read(model, read), table_read(model, read));
+    } else if (reader->call == SCAN) {
+        struct scan scan = {model, reader->key, MODEL_KEYS, 2};
+        memtable_scan(model->table, model_key(model, reader->key), SLICE_EMPTY, visit, &scan);
+        expect_result(name, model_entry(model, next_visited(&scan)), (struct result){0});
+    } else {
+        struct memtable_iterator it = reader->it;
+        int direction = reader->call == NEXT ? 1 : -1;
+        (direction > 0 ? memtable_next : memtable_prev)(&it);
+        int expected = model_nearest(model, reader->key + direction, direction);
+        expect_result(name, model_entry(model, expected), result_at(&it));
+    }
+}
+
+static void read_during_read(void *arg) {
+    struct concurrent_reader *reader = arg;
+    if (--reader->steps_until_start != 0) return;
+    lab_mark_switch();
+    check_reader(reader, "reader 2");
+}
+
+PROPERTY_TEST("4", 3, a_reader_may_run_between_any_two_steps_of_another_reader, 200) {
+    struct model model = draw_table(MEMTABLE_CONCURRENT);
+    struct concurrent_reader first = draw_reader(&model, "reader 1", (int)draw_below(CALLS));
+    struct concurrent_reader second =
+        draw_reader(&model, "reader 2", draw_chance(30) ? (int)draw_below(CALLS) : first.call);
+    bool repeats = draw_bool(); /* matters to a table that remembers its last search */
+    note("reader 2 runs in the middle of reader 1's %s call", repeats ? "second such" : "first");
+    for (int step = 1; second.steps_until_start <= 0; step++) {
+        lab_allow(LAB_SMALL_CASE_STEPS);
+        check_reader(repeats ? &first : &second, "a reader that runs alone");
+        second.steps_until_start = step;
+        lab_interrupt(read_during_read, &second);
+        check_reader(&first, "reader 1");
+        lab_interrupt(NULL, NULL);
+    }
+    memtable_free(model.table);
+}
+
 /* ---- cost ----------------------------------------------------------------------------------- */
 
 static struct slice numbered(unsigned number, char out[KEY_BYTES]) {
-    return slice_of(out, (size_t)snprintf(out, KEY_BYTES, "%05u", number));
+    return slice_of(out, (size_t)snprintf(out, KEY_BYTES, "%06u", number));
 }
 
 static void expect_number(const char *call, unsigned number, const struct memtable_iterator *it) {
@@ -458,11 +574,12 @@ static bool count_visit(void *arg, struct slice key, struct slice value) {
     return true;
 }
 
-static void measure_reads(const struct memtable *table, unsigned size) {
-    enum { SAMPLES = 100 };
+enum { SAMPLES = 100 };
+
+static void measure_searches(const char *what, const struct memtable *table, unsigned size) {
     char bytes[KEY_BYTES], end[KEY_BYTES];
     struct memtable_iterator it = memtable_iterator_of(table);
-    lab_measure_begin("steps per get, seek, prev or short scan", 6 * SAMPLES);
+    lab_measure_begin(what, 6 * SAMPLES);
     for (unsigned i = 0; i < SAMPLES; i++) {
         unsigned number = 1 + i * STRIDE % (size - 1), visits = 0;
         struct slice key = numbered(number, bytes), value;
@@ -479,6 +596,12 @@ static void measure_reads(const struct memtable *table, unsigned size) {
         assert_model(0, 1, visits);
     }
     lab_measure_end();
+}
+
+static void measure_reads(const struct memtable *table, unsigned size) {
+    char bytes[KEY_BYTES], end[KEY_BYTES];
+    struct memtable_iterator it = memtable_iterator_of(table);
+    measure_searches("steps per search after ascending puts", table, size);
     lab_measure_begin("steps per count, bytes, first or last", 4);
     assert_model(0, size, memtable_count(table));
     assert_true(memtable_bytes(table) > size);
@@ -502,11 +625,16 @@ static void workload(unsigned size) {
     note("%u keys are put, read, replaced and removed in a concurrent table", size);
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     measure_puts("steps per put, descending", table, size, size - 1);
+    measure_searches("steps per search after descending puts", table, size);
+    memtable_clear(table);
+    measure_puts("steps per put, scattered", table, size, STRIDE);
+    measure_searches("steps per search after scattered puts", table, size);
     memtable_clear(table);
     measure_puts("steps per put, ascending", table, size, 1);
     measure_reads(table, size);
     uint64_t mark = memtable_mark(table);
     measure_puts("steps per replacement, scattered", table, size, STRIDE);
+    measure_searches("steps per search after replacements", table, size);
     memtable_check_invariants(table);
     lab_measure_begin("steps per remove and reclaim", size);
     for (unsigned i = 0; i < size; i++) {
@@ -521,6 +649,19 @@ static void workload(unsigned size) {
 }
 
 TEST("5", 4, operations_take_logarithmic_time) { lab_at_two_sizes(workload, 256, 10000, "keys"); }
+
+static void bulk_load(unsigned size) {
+    note("%u keys are put in ascending order, and read", size);
+    struct memtable *table = memtable_new(NULL);
+    measure_puts("steps per put, ascending", table, size, 1);
+    measure_reads(table, size);
+    memtable_free(table);
+}
+
+/* An engine's write buffer of 32 MiB holds about that many small rows. */
+TEST("5", 4, a_full_write_buffer_is_still_logarithmic) {
+    lab_at_two_sizes(bulk_load, 2000, 300000, "keys");
+}
 
 TEST("5", 0, replaced_entries_do_not_accumulate) {
     enum { PUTS = 2000, GROWTH_BYTES_MAX = 256 << 10 };

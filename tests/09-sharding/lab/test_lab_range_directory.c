@@ -141,7 +141,7 @@ static void use_entry(struct model *model, enum group group) {
     check_lookup(model, range->start, false);
     struct range_entry *entry = range_directory_find(directory, key_of(range->start, key), false);
     if (group < EPOCHS || !draw_chance(20)) {
-        entry->leader = range->leader = 1 + draw_below(3);
+        entry->leader = range->leader = draw_chance(10) ? UINT64_MAX : 1 + draw_below(3);
         note("entry->leader = %ju, in %s", (uintmax_t)range->leader, describe(entry->range, text));
         return;
     }
@@ -163,6 +163,7 @@ static void check_history(enum group group, unsigned keys, size_t puts) {
         range.end = range.start + 1 + (unsigned)draw_below(draw_chance(30) ? 12 : 2);
         if (range.end >= keys) range.end = END;
         range.id = 1 + draw_below(4);
+        if (draw_chance(10)) range.id += UINT64_C(1) << 32;
         range.epoch = 1 + draw_below(4 + i);
         if (draw_chance(3)) range.epoch <<= 32;
         put(&model, range, group);
@@ -187,6 +188,36 @@ PROPERTY_TEST("1", 1, disjoint_ranges_are_listed_in_key_order, 100) {
 
 PROPERTY_TEST("2", 1, lookups_respect_boundaries_and_gaps, 100) { check_history(LOOKUPS, 12, 10); }
 
+/* A boundary is the key of a row, and the rows of one index share a prefix. */
+EXHAUSTIVE_TEST("2", 1, long_boundaries_may_differ_only_in_their_last_byte) {
+    enum { RANGES = 3, LONGEST = 16 * 1024 };
+    static const size_t lengths[] = {20, 300, LONGEST};
+    static uint8_t keys[RANGES + 1][LONGEST];
+    size_t len = draw_from(lengths);
+    memset(keys, 'k', sizeof(keys));
+    for (unsigned i = 0; i <= RANGES; i++)
+        keys[i][len - 1] = (uint8_t)i;
+    note("%d adjacent ranges have boundaries of %zu bytes", RANGES, len);
+    lab_allow(10 * (uint64_t)LAB_SMALL_CASE_STEPS);
+    struct range_directory *directory = range_directory_new();
+    for (unsigned i = 0; i < RANGES; i++) {
+        struct range_descriptor range = {.id = i + 1,
+                                         .start = slice_of(keys[i], len),
+                                         .end = slice_of(keys[i + 1], len),
+                                         .epoch = 1};
+        assert_model(1, true, range_directory_put(directory, &range));
+    }
+    for (unsigned i = 0; i < RANGES; i++) {
+        struct range_entry *entry = range_directory_find(directory, slice_of(keys[i], len), false);
+        assert_holds(1, entry && entry->range->id == i + 1, "range %u is not found by its start",
+                     i + 1);
+        entry = range_directory_find(directory, slice_of(keys[i + 1], len), true);
+        assert_holds(1, entry && entry->range->id == i + 1, "range %u is not found before its end",
+                     i + 1);
+    }
+    range_directory_free(directory);
+}
+
 PROPERTY_TEST("3", 2, a_descriptor_evicts_all_that_it_overlaps_or_is_rejected, 400) {
     check_history(EPOCHS, 12, 12);
 }
@@ -195,7 +226,7 @@ PROPERTY_TEST("3", 2, long_histories_agree_with_the_model, 20) {
     check_history(EPOCHS, 150, PUTS_MAX);
 }
 
-/* ---- cost ----------------------------------------------------------------------------------- */
+/* ---- many ranges, and cost ------------------------------------------------------------------ */
 
 enum { SAMPLES = 200, STRIDE = 7919 /* a prime, for visiting all numbers out of order */ };
 
@@ -211,21 +242,37 @@ static void put_numbered(struct range_directory *directory, struct model_range a
     mem_free(range);
 }
 
-static struct range_directory *measure_puts(const char *what, unsigned size, unsigned stride) {
+TEST("3", 2, one_descriptor_may_overlap_many_entries) {
+    enum { COUNT = 1100 };
     struct range_directory *directory = range_directory_new();
-    lab_measure_begin(what, size);
-    for (unsigned i = 0; i < size; i++)
-        put_numbered(directory, numbered(i * stride % size, 1, 1), true);
-    lab_measure_end();
-    return directory;
+    lab_allow(100 * (uint64_t)LAB_SMALL_CASE_STEPS);
+    note("%d adjacent ranges are put", COUNT);
+    for (unsigned i = 0; i < COUNT; i++)
+        put_numbered(directory, numbered(i, 1, i + 1), true);
+    note("a descriptor overlaps them all, and is newer than all but the last");
+    put_numbered(directory, numbered(0, COUNT, COUNT), false);
+    assert_model(2, COUNT, range_directory_count(directory));
+    note("another is newer than all of them");
+    put_numbered(directory, numbered(0, COUNT, COUNT + 1), true);
+    assert_model(2, 1, range_directory_count(directory));
+    range_directory_check_invariants(directory);
+    range_directory_free(directory);
 }
 
-static void measure_reads(const struct range_directory *directory, unsigned size) {
+/* Valid until the next call. */
+static const char *label(const char *operation, const char *order) {
+    static char text[TEXT_BYTES];
+    snprintf(text, sizeof(text), "steps per %s, built %s", operation, order);
+    return text;
+}
+
+static void measure_reads(const char *order, const struct range_directory *directory, unsigned size,
+                          uint64_t epoch) {
     char key[KEY_BYTES];
-    lab_measure_begin("steps per lookup", 4 * SAMPLES);
+    lab_measure_begin(label("lookup", order), 4 * SAMPLES);
     for (unsigned i = 0; i < SAMPLES; i++) {
-        struct model_range range = numbered(i * STRIDE % size, 1, 1);
-        struct model_range last = numbered(size - 1, 1, 1);
+        struct model_range range = numbered(i * STRIDE % size, 1, epoch);
+        struct model_range last = numbered(size - 1, 1, epoch);
         expect_entry("range_directory_find", &range,
                      range_directory_find(directory, key_of(range.start, key), false));
         expect_entry("range_directory_find", &range,
@@ -236,22 +283,45 @@ static void measure_reads(const struct range_directory *directory, unsigned size
                      range_directory_below(directory, SLICE_EMPTY, true));
     }
     lab_measure_end();
-    lab_measure_begin("steps per next", size);
+    lab_measure_begin(label("next", order), size);
     const struct range_entry *entry = NULL;
     for (unsigned i = 0; i < size; i++) {
-        struct model_range range = numbered(i, 1, 1);
+        struct model_range range = numbered(i, 1, epoch);
         entry = range_directory_next(directory, entry);
         expect_entry("range_directory_next", &range, entry);
     }
     lab_measure_end();
 }
 
+static struct range_directory *measure_puts(const char *order, unsigned size, unsigned stride) {
+    struct range_directory *directory = range_directory_new();
+    lab_measure_begin(label("put", order), size);
+    for (unsigned i = 0; i < size; i++)
+        put_numbered(directory, numbered(i * stride % size, 1, 1), true);
+    lab_measure_end();
+    measure_reads(order, directory, size, 1);
+    return directory;
+}
+
+/* A table that grows at its end splits its last range again and again. */
+static void measure_splits(unsigned size) {
+    struct range_directory *directory = range_directory_new();
+    lab_measure_begin(label("put", "by splits"), 2 * size);
+    for (unsigned i = 0; i < size; i++) {
+        put_numbered(directory, numbered(i, END - i, 1), true);
+        put_numbered(directory, numbered(i, 1, 2), true);
+    }
+    lab_measure_end();
+    measure_reads("by splits", directory, size, 2);
+    range_directory_free(directory);
+}
+
 static void workload(unsigned size) {
     note("%u adjacent ranges are put, looked up, and merged in fours", size);
-    range_directory_free(measure_puts("steps per put, ascending", size, 1));
-    range_directory_free(measure_puts("steps per put, descending", size, size - 1));
-    struct range_directory *directory = measure_puts("steps per put, scattered", size, STRIDE);
-    measure_reads(directory, size);
+    range_directory_free(measure_puts("in ascending order", size, 1));
+    range_directory_free(measure_puts("in descending order", size, size - 1));
+    measure_splits(size);
+    struct range_directory *directory = measure_puts("in scattered order", size, STRIDE);
     lab_measure_begin("steps per rejected put", SAMPLES);
     for (unsigned i = 0; i < SAMPLES; i++)
         put_numbered(directory, numbered(i * STRIDE % size, 1, 1), false);

@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "mvcc_internal.h"
 #include "property.h"
+#include "skip_scan.h"
 
 enum { KEYS = 7, LAST = 40 /* the highest timestamp of a version */, KEY_BYTES = 12 };
 enum cell { NO_VERSION, VALUE, DELETION, EMPTY_VALUE };
@@ -276,7 +277,7 @@ static void check_scan(bool reverse, size_t seeks, bool fails) {
     assert_model(3, model.engine.moves, mvcc_scan_moves(cursor.scan));
     assert_holds(0, model.engine.iterators <= 1, "a scan must keep one iterator, to see one state");
     mvcc_scan_free(cursor.scan);
-    mvcc_scan_free(NULL);
+    skip_scan_deinit(&(struct skip_scan){0}); /* as after a cached scan; it must not pass NULL on */
     array_engine_deinit(&model.engine);
 }
 
@@ -330,6 +331,105 @@ PROPERTY_TEST("3", 2, a_reverse_scan_returns_the_same_rows_backwards, 500) {
 }
 
 PROPERTY_TEST("3", 2, a_scan_continues_from_any_bound, 500) { check_scan(draw_bool(), 4, false); }
+
+/* ---- real sizes ----------------------------------------------------------------------------- */
+
+/* Real timestamps do not fit in 32 bits, and neither do their differences. */
+#define EPOCH (UINT64_C(1) << 60)
+#define TICK (UINT64_C(1) << 32)
+
+enum { LARGE_KEYS = 3, LARGE_VERSIONS = 12, LARGE_VALUE_BYTES = 70000 };
+
+/* Valid until the next call. Zero bytes take twice the room in an engine key. */
+static struct slice large_key(size_t len, unsigned number) {
+    static uint8_t bytes[MVCC_MAX_KEY_BYTES];
+    bytes[sizeof(bytes) - 1] = (uint8_t)(1 + number);
+    return slice_of(bytes + sizeof(bytes) - len, len);
+}
+
+static struct slice large_value(unsigned key, unsigned version) {
+    static uint8_t bytes[LARGE_VALUE_BYTES];
+    bytes[sizeof(bytes) - 1] = (uint8_t)(key * LARGE_VERSIONS + version);
+    return slice_of(bytes, sizeof(bytes));
+}
+
+struct large_rows {
+    struct array_engine engine;
+    size_t key_len;
+    unsigned version; /* that the reads see */
+    hlc_timestamp read_at;
+};
+
+static void draw_large_rows(struct large_rows *rows) {
+    static const size_t lengths[] = {20, 300, MVCC_MAX_KEY_BYTES};
+    static const unsigned versions[] = {1, LARGE_VERSIONS - 1};
+    rows->key_len = draw_from(lengths);
+    rows->version = draw_from(versions);
+    rows->read_at = EPOCH + rows->version * TICK + 1;
+    note("%d keys of %zu bytes differ only in their last byte", LARGE_KEYS, rows->key_len);
+    note("each has %d versions of %d bytes, at 2^60 + n * 2^32; the reads see n = %u",
+         LARGE_VERSIONS, LARGE_VALUE_BYTES, rows->version);
+    lab_allow(10 * (uint64_t)LAB_SMALL_CASE_STEPS);
+    array_engine_init(&rows->engine, false);
+    for (unsigned key = 0; key < LARGE_KEYS; key++)
+        for (unsigned n = LARGE_VERSIONS; n > 0; n--)
+            add_version(&rows->engine, large_key(rows->key_len, key), EPOCH + n * TICK, MVCC_VALUE,
+                        large_value(key, n));
+}
+
+static void expect_large_row(const struct large_rows *rows, unsigned key, hlc_timestamp timestamp,
+                             struct slice value) {
+    assert_model(2, EPOCH + rows->version * TICK, timestamp);
+    assert_holds(2, slice_equal(large_value(key, rows->version), value),
+                 "key %u has another value, of %zu bytes", key + 1, value.len);
+}
+
+EXHAUSTIVE_TEST("1", 2, a_read_takes_large_keys_values_and_timestamps) {
+    struct large_rows rows;
+    struct mvcc_points points;
+    struct mvcc_version version;
+    draw_large_rows(&rows);
+    mvcc_points_init(&points, &rows.engine.reader);
+    struct slice key = large_key(rows.key_len, 1);
+    assert_status(STATUS_OK, mvcc_points_read(&points, key, rows.read_at, &version, NULL));
+    expect_large_row(&rows, 1, version.timestamp, version.value);
+    note("then key 2 is read before its first version");
+    assert_status(STATUS_OK, mvcc_points_read(&points, key, EPOCH, &version, NULL));
+    expect_version((struct mvcc_version){0}, version);
+    mvcc_points_deinit(&points);
+    array_engine_deinit(&rows.engine);
+}
+
+static void check_large_scan(bool reverse) {
+    struct large_rows rows;
+    draw_large_rows(&rows);
+    struct mvcc_scan_options options = {.reverse = reverse, .timestamp = rows.read_at};
+    struct mvcc_scan *scan = mvcc_scan_new(&rows.engine.reader, &options);
+    for (unsigned i = 0; i < LARGE_KEYS; i++) {
+        unsigned key = reverse ? LARGE_KEYS - 1 - i : i;
+        assert_holds(2,
+                     mvcc_scan_next(scan) &&
+                         slice_equal(large_key(rows.key_len, key), mvcc_scan_key(scan)),
+                     "step %u does not return key %u", i + 1, key + 1);
+        expect_large_row(&rows, key, mvcc_scan_version(scan), mvcc_scan_value(scan));
+    }
+    assert_model(2, false, mvcc_scan_next(scan));
+    assert_model(0, true, mvcc_scan_met_newer(scan));
+    if (reverse) {
+        note("mvcc_scan_seek(scan, key 3)");
+        mvcc_scan_seek(scan, large_key(rows.key_len, 2));
+        assert_model(2, true, mvcc_scan_next(scan));
+        expect_large_row(&rows, 1, mvcc_scan_version(scan), mvcc_scan_value(scan));
+    }
+    mvcc_scan_free(scan);
+    array_engine_deinit(&rows.engine);
+}
+
+EXHAUSTIVE_TEST("2", 2, a_scan_takes_large_keys_values_and_timestamps) { check_large_scan(false); }
+
+EXHAUSTIVE_TEST("3", 2, a_reverse_scan_takes_large_keys_values_and_timestamps) {
+    check_large_scan(true);
+}
 
 /* ---- failures ------------------------------------------------------------------------------- */
 
@@ -389,9 +489,6 @@ static struct slice numbered(unsigned number, char out[KEY_BYTES]) {
     return slice_of(out, (size_t)snprintf(out, KEY_BYTES, "%05u", number));
 }
 
-/* Real timestamps do not fit in 32 bits. */
-#define EPOCH (UINT64_C(1) << 60)
-
 static void fill(struct array_engine *engine, unsigned keys, unsigned versions) {
     char key[KEY_BYTES];
     note("%u keys have %u version(s) each", keys, versions);
@@ -408,13 +505,14 @@ static void check_long_scan(struct array_engine *engine, bool reverse, bool no_w
     struct mvcc_scan_options options = {.reverse = reverse, .timestamp = EPOCH + sees_rows};
     note("a %s scan %s no_wait, which sees %s of them", reverse ? "reverse" : "forward",
          no_wait ? "with" : "without", sees_rows ? "all" : "none");
-    lab_allow(10 * LAB_SMALL_CASE_STEPS);
+    lab_allow(40 * (uint64_t)LAB_SMALL_CASE_STEPS);
     engine->moves = 0;
     engine->reader.no_wait = no_wait;
     struct mvcc_scan *scan = mvcc_scan_new(&engine->reader, &options);
     while (mvcc_scan_step(scan)) {
     }
     assert_status(no_wait ? STATUS_WOULD_BLOCK : STATUS_OK, mvcc_scan_status(scan, NULL));
+    assert_model(3, engine->moves, mvcc_scan_moves(scan));
     assert_holds(
         0, !no_wait || (engine->moves + TOLERANCE >= limit && engine->moves <= limit + TOLERANCE),
         "it stops after %ju moves, expected about %ju", (uintmax_t)engine->moves, (uintmax_t)limit);
@@ -423,7 +521,7 @@ static void check_long_scan(struct array_engine *engine, bool reverse, bool no_w
 
 TEST("4", 0, a_long_scan_leaves_the_event_loop) {
     struct array_engine engine;
-    fill(&engine, 17000, 1);
+    fill(&engine, 70000, 1);
     for (int reverse = 0; reverse < 2; reverse++) {
         check_long_scan(&engine, reverse, true, true);
         check_long_scan(&engine, reverse, true, false);
@@ -498,6 +596,17 @@ static void many_keys(unsigned keys) {
         mvcc_scan_free(scan);
     }
     report_moves(&engine, "moves to a first row, or after a seek", 4, MOVES_PER_KEY_MAX);
+    for (int reverse = 0; reverse < 2; reverse++) {
+        char start[KEY_BYTES], end[KEY_BYTES];
+        struct mvcc_scan_options options = {.start = numbered(keys / 2, start),
+                                            .end = numbered(keys / 2 + 1, end),
+                                            .reverse = reverse,
+                                            .timestamp = EPOCH};
+        struct mvcc_scan *scan = mvcc_scan_new(&engine.reader, &options);
+        assert_model(2, false, mvcc_scan_next(scan));
+        mvcc_scan_free(scan);
+    }
+    report_moves(&engine, "moves for a short span amid newer keys", 2, MOVES_PER_KEY_MAX);
     array_engine_deinit(&engine);
 }
 

@@ -7,13 +7,15 @@
 #include "mem.h"
 #include "property.h"
 #include "sort_model.h"
+#include "typed_sort.h"
 
 enum {
     KB = 1024,
     MB = 1024 * KB,
     WORK_BYTES = 64 * KB,
     WIDE_BYTES = 66000,
-    EVERY_CASE = 0, /* as in EXHAUSTIVE_TEST */
+    MANY_ROWS = 70000, /* more than 16 bits can number */
+    EVERY_CASE = 0,    /* as in EXHAUSTIVE_TEST */
     LARGE_CASE_STEPS = 200000000
 };
 
@@ -174,6 +176,17 @@ SORT_TEST("1", many_rows_that_fit_in_memory_are_not_spilled) {
     }
 }
 
+SORT_TEST("1", memory_may_hold_more_than_65536_rows) {
+    struct sorting *s = sorting_new();
+    lab_allow(LARGE_CASE_STEPS);
+    expect_ok(s, sort_generated(s, (struct input){MANY_ROWS, SQL_BATCH_ROWS, 0, FEW_VALUES}));
+    sorting_free(s);
+}
+
+SORT_PROPERTY("1", every_type_is_ordered_as_by_sql_column_compare, EVERY_CASE) {
+    check_typed_sort(0, UINT64_MAX);
+}
+
 /* Sorts three rows by their last column, and expects them in reverse order. */
 static void check_reversal(const enum sql_type *types, uint32_t columns, const char *const texts[3],
                            bool descending) {
@@ -253,6 +266,10 @@ SORT_TEST("1", a_sorter_that_is_used_again_does_not_grow) {
 
 SORT_PROPERTY("2", runs_are_merged_in_stable_order, 30) { check_sorts(true, false, 24); }
 
+SORT_PROPERTY("2", runs_of_every_type_are_merged, EVERY_CASE) {
+    check_typed_sort(WORK_BYTES, UINT64_MAX);
+}
+
 static void check_spill(uint64_t work_bytes, struct input input) {
     struct sorting *s = sorting_new();
     s->exec.work_bytes = work_bytes;
@@ -270,7 +287,7 @@ SORT_TEST("2", rows_beyond_work_mem_are_spilled) {
 }
 
 SORT_TEST("2", narrow_rows_stay_within_the_budget) {
-    check_spill(0, (struct input){30000, SQL_BATCH_ROWS, 1, FEW_VALUES});
+    check_spill(0, (struct input){MANY_ROWS, SQL_BATCH_ROWS, 1, FEW_VALUES});
 }
 
 SORT_TEST("2", one_batch_may_be_larger_than_the_budget) {
@@ -278,13 +295,27 @@ SORT_TEST("2", one_batch_may_be_larger_than_the_budget) {
 }
 
 SORT_TEST("2", many_runs_stay_within_the_budget) {
-    check_spill(WORK_BYTES, (struct input){260, 1, 33000, FEW_VALUES});
+    check_spill(WORK_BYTES, (struct input){530, 1, 33000, FEW_VALUES});
 }
 
 /* ---- the first rows ------------------------------------------------------------------------- */
 
 SORT_PROPERTY("3", the_wanted_rows_are_the_first_of_the_stable_order, 60) {
     check_sorts(draw_bool(), true, 12);
+}
+
+SORT_PROPERTY("3", the_wanted_rows_may_be_of_every_type, EVERY_CASE) { check_typed_sort(0, 2); }
+
+/* An OFFSET counts towards `wanted`. The larger numbers become 1 if they are truncated. */
+SORT_PROPERTY("3", wanted_may_be_large, EVERY_CASE) {
+    static const uint64_t counts[] = {1100, (1 << 16) + 1, (UINT64_C(1) << 32) + 1,
+                                      (UINT64_C(1) << 63) + 1};
+    struct sorting *s = sorting_new();
+    s->wanted = draw_from(counts);
+    note("wanted = %ju", (uintmax_t)s->wanted);
+    lab_allow(LARGE_CASE_STEPS);
+    expect_ok(s, sort_generated(s, (struct input){3500, SQL_BATCH_ROWS, 0, SCATTERED}));
+    sorting_free(s);
 }
 
 SORT_TEST("3", few_wanted_rows_need_little_memory) {
@@ -440,6 +471,7 @@ static void measure(const char *what, struct input input, uint64_t wanted) {
 static void workload(unsigned rows) {
     measure("steps per row, scattered", (struct input){rows, 50, 0, SCATTERED}, UINT64_MAX);
     measure("steps per row, ascending", (struct input){rows, 50, 0, ASCENDING}, UINT64_MAX);
+    measure("steps per row, descending", (struct input){rows, 50, 0, DESCENDING}, UINT64_MAX);
     measure("steps per row, three values", (struct input){rows, 50, 0, FEW_VALUES}, UINT64_MAX);
     measure("steps per row, descending, a tenth wanted", (struct input){rows, 50, 0, DESCENDING},
             rows / 10);
