@@ -10,6 +10,7 @@
 #include "mem.h"
 #include "raft.h"
 #include "raft_play_changes.h"
+#include "raft_play_trace.h"
 
 #define MS UINT64_C(1000000)
 enum {
@@ -72,19 +73,9 @@ static void say_message(struct raft_play *play, uint64_t id, const char *how,
 }
 
 /* Why, in a node's own words. */
-/* The core uses the same sentences for rejected votes and rejected pre-votes. */
 static void say_decision(void *arg, const struct raft_decision *decision) {
     struct raft_play *play = arg;
-    struct buf sentence = BUF_INIT;
-    raft_decision_text(decision, &sentence);
-    buf_append_byte(&sentence, '\0');
-    const char *text = (const char *)sentence.data;
-    const char *request = play->in_pre_vote ? strstr(text, "vote request") : NULL;
-    if (request != NULL)
-        buf_printf(play->out, "  %.*spre-%s\n", (int)(request - text), text, request);
-    else
-        buf_printf(play->out, "  %s\n", text);
-    buf_deinit(&sentence);
+    play_print_decision(decision, play->in_pre_vote, play->out);
 }
 
 static void say_state(struct raft_play *play, uint64_t id) {
