@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "line_editor.h"
 #include "shell_client.h"
 
 enum { ISOLATE_ATTEMPTS = 3 };
@@ -69,7 +70,7 @@ enum status cluster_isolate_and_put(const struct prompt_store *keys, uint64_t gr
                                     const struct slice *words, struct error *error) {
     unsigned before = cluster_view.isolation.nodes;
     enum status status = STATUS_OK;
-    if (!slice_equal(words[1], SLICE_LITERAL("leader")))
+    if (!line_is(shell_printable(words[1]), "leader"))
         return error_set(error, STATUS_INVALID, "usage: isolate leader KEY VALUE");
     TRY(shell_check_pair(words[2], words[3], error));
     for (int attempt = 0; attempt < ISOLATE_ATTEMPTS; attempt++) {

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cluster_commands.h"
 #include "kv_prompt.h"
 #include "kv_router.h"
 #include "plain_client.h"
@@ -108,6 +109,8 @@ static enum status scan(void *arg, struct slice start, struct slice end, prompt_
 
 const struct prompt_store plain_keys = {
     .put = put, .get = get, .delete_key = delete_key, .scan = scan};
+
+unsigned plain_find_leader(void) { return cluster_find_leader(); }
 
 enum status plain_cas(struct slice key, struct slice expected, struct slice value,
                       struct cas_result *result, struct error *error) {

@@ -37,6 +37,7 @@ void shell_router_open_single(void);
 enum status shell_route(uint32_t command, struct slice key, const ProtobufCMessage *message,
                         enum rpc_repeat repeat, struct slice *reply,
                         struct error *error) MUST_CHECK;
+unsigned plain_find_leader(void);
 
 struct cas_result {
     bool refused, found;

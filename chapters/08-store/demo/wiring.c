@@ -12,4 +12,5 @@ const struct shell_layer store_layer = {
     .keys = &plain_keys,
     .serve = serve, /* the state machine is now a store */
     .open_client = shell_router_open_single,
+    .find_leader = plain_find_leader,
 };

@@ -139,6 +139,8 @@ static enum status describe(struct slice key, struct range_descriptor *range, st
     return range_descriptor_decode(reply, &shell.arena, range, error);
 }
 
+unsigned sharding_find_leader(void) { return cluster_find_leader(); }
+
 static void report_unfinished_moves(void) {
     cluster_settle(0);
     for (size_t i = 0; i < cluster_view.count; i++) {

@@ -23,6 +23,7 @@ extern const char *(*sharding_format_key)(struct slice key);
 /* For a layer's `serve`: runs a node of the assembly. */
 int sharding_serve(const struct node_assembly *assembly, int argc, char **argv);
 void sharding_open_router(void);
+unsigned sharding_find_leader(void); /* of the first range */
 /* A layer's after_line: also reports unfinished moves, which block splits and merges. */
 void sharding_after_line(enum status status);
 /* Runs `isolate leader KEY VALUE` on the key's range, and writes through `keys`. */

@@ -17,6 +17,7 @@ const struct shell_layer sharding_layer = {
     .commands = sharding_commands,
     .serve = serve,                      /* a store for each range */
     .open_client = sharding_open_router, /* finds a key's range */
+    .find_leader = sharding_find_leader,
     .after_line = sharding_after_line,
     .divide_scan = sharding_scan,
 };

@@ -25,6 +25,9 @@ extern const struct shell_layer txn_layer;
 extern const struct prompt_store txn_keys;
 extern const struct prompt_command transaction_commands[];
 
+bool line_is_txn_control(const char *line); /* begin, commit or rollback, and nothing else */
+bool line_writes_key(const char *line);     /* put, delete, cas or add */
+
 /* These concern the transaction that `begin` has opened in the current session. */
 bool shell_txn_is_open(void);
 /* Ends it unless it is plain, has used keys or has failed. True if none is open afterwards. */

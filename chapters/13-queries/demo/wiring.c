@@ -1,15 +1,12 @@
 /* wiring.c - the database after this chapter: the prompt plans statements, but cannot run them. */
 #include <stdio.h>
 
-#include "line_editor.h"
 #include "query_commands.h"
 #include "txn_keys.h"
 #include "value_commands.h"
 
 static bool refuse_statement(const char *line) {
-    if (line_is(line, "begin") || line_is(line, "commit") || line_is(line, "rollback"))
-        return false;
-    if (!query_line_is_sql(line)) return false;
+    if (line_is_txn_control(line) || !query_line_is_sql(line)) return false;
     puts("UNSUPPORTED: there are plans, but no rows yet; try plan STATEMENT");
     shell_txn_fail("SQL statements cannot run yet");
     return true;

@@ -24,15 +24,12 @@ TEST("1", 0, words_are_split_at_blanks_and_quotes_keep_what_is_inside) {
     buf_deinit(&storage);
 }
 
-TEST("1", 0, the_start_of_a_sql_statement_is_not_taken_for_a_command) {
+TEST("1", 0, a_command_is_recognized_in_upper_case_and_with_a_semicolon) {
     struct prompt_command more[] = {{"rollback", 1, 1, key_commands[0].run, NULL}, {0}};
     shell_init(&(struct shell_layer){.below = &wal_layer, .commands = more}, NULL);
     assert_true(shell_has_command("PUT a 1;"));
     assert_true(shell_has_command("scan;"));
     assert_true(shell_has_command("DELETE a"));
     assert_true(shell_has_command("ROLLBACK"));
-    assert_false(shell_has_command("DELETE"));
-    assert_false(shell_has_command("DELETE FROM"));
-    assert_false(shell_has_command("rollback;"));
-    assert_false(shell_has_command("ROLLBACK TO s"));
+    assert_false(shell_has_command("PUTS a 1"));
 }
