@@ -1,9 +1,12 @@
 """`cairn sql` with scripts on its standard input: line ends, COPY, exit status."""
 import os
+import pty
+import select
 import subprocess
+import termios
 
 from cairntest.check import equal, test, within
-from cairntest.processes import CAIRN, SLOW, Cluster
+from cairntest.processes import CAIRN, SLOW, Cluster, spawn, until
 
 BOM = b"\xef\xbb\xbf"
 _cluster = None
@@ -147,3 +150,23 @@ def a_header_in_another_order_gives_a_warning():
     within(messages, 'Field 1 is named "Price", but is loaded into column "id"')
     for header in ("id,day,price", "price,day,number", "day,day,id"):
         equal("", load_sales(f"{header}\n3,2024-01-31,1\n")[2])
+
+
+@test
+def a_terminal_discards_an_unfinished_statement_and_a_script_runs_it():
+    new_table()
+    sql("-c", "INSERT INTO t VALUES (1)")
+    keyboard, terminal = pty.openpty()
+    prompt = spawn([CAIRN, "sql", f"--port={_cluster.port}", "--nodes=1"], stdin=terminal, stdout=terminal,
+                   env=dict(os.environ, HOME=_cluster.directory))
+    for keys in b"DELETE FROM t\n", b"\4":
+        shown = b""
+        while not shown.endswith(b"> "):
+            assert select.select([keyboard], [], [], 60 * SLOW)[0], shown
+            shown += os.read(keyboard, 4096)
+        until("the line editor reads keys", lambda: not termios.tcgetattr(terminal)[3] & termios.ICANON)
+        os.write(keyboard, keys)
+    equal(0, prompt.wait(60 * SLOW))
+    os.close(keyboard)
+    os.close(terminal)
+    equal((0, b"DELETE 1\n", ""), sql(script=b"DELETE FROM t"))
