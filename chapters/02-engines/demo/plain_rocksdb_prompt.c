@@ -87,7 +87,7 @@ static enum status run_fill(void *store, const struct slice *words, struct error
     return shell_acknowledge(STATUS_OK);
 }
 
-/* RocksDB's C API reports no result for a compaction. */
+/* RocksDB's C API reports no result for a compaction, but it counts the failures. */
 static enum status run_compact(void *arg, const struct slice *words, struct error *error) {
     struct plain_rocksdb *store = arg;
     (void)words;
@@ -97,6 +97,9 @@ static enum status run_compact(void *arg, const struct slice *words, struct erro
     rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE);
     rocksdb_compact_range_opt(store->db, options, NULL, 0, NULL, 0);
     rocksdb_compactoptions_destroy(options);
+    uint64_t failures = 0;
+    if (rocksdb_property_int(store->db, "rocksdb.background-errors", &failures) != 0 || failures)
+        return error_set(error, STATUS_IO, "the compaction failed; see %s/LOG", directory);
     return shell_acknowledge(STATUS_OK);
 }
 

@@ -79,7 +79,7 @@ enum status plain_check_table(const struct sql_table *table, struct sql_error *e
     if (table->kind != AST_TABLE) return plain_refuse(error, "views and sequences");
     if (strcmp(table->schema, SCHEMA) != 0) return plain_refuse(error, "schemas");
     if (table->key_count != 1 || table->key[0] != 0 || table->columns[0].hidden)
-        return plain_refuse(error, "tables whose first column is not the primary key");
+        return plain_refuse(error, "a primary key other than the first column alone");
     if (table->index_count > 1) return plain_refuse(error, "secondary indexes");
     if (table->check_count > 0 || table->foreign_key_count > 0 || table->trigger_count > 0)
         return plain_refuse(error, "checks, foreign keys and triggers");
@@ -96,6 +96,7 @@ static enum status find_table(void *context, const char *schema, const char *nam
     struct sql_table *table = ARENA_NEW(db->arena, struct sql_table);
     struct error lower = {0};
     if (schema != NULL && strcmp(schema, SCHEMA) != 0) return plain_refuse(error, "schemas");
+    if (strncmp(name, "pg_", 3) == 0) return plain_refuse(error, "table names that begin with pg_");
     lower.status = plain_find_table(db, name, table, &lower);
     if (lower.status == STATUS_NOT_FOUND) return lower.status;
     if (lower.status != STATUS_OK) return sql_error_from(error, &lower);
