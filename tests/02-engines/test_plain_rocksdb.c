@@ -67,6 +67,10 @@ static unsigned long flushed_sstables(void) {
     return statistic("rocksdb.num-files-at-level0", "", "");
 }
 
+static unsigned long pinned_bytes(void) {
+    return statistic("rocksdb.block-cache-pinned-usage", "", "");
+}
+
 /* RocksDB then refuses every write and flush. */
 static void make_read_only(void) {
     char *message = NULL;
@@ -246,6 +250,23 @@ TEST("0.4", 4, get_reports_a_corrupt_sstable) {
     expect_failure(plain_rocksdb_get(&store, SLICE_LITERAL("b"), &value, &error),
                    "a get from a corrupt file", "Corruption");
     buf_deinit(&value);
+    close_store();
+}
+
+/* An iterator pins the block that it is on. This test comes first, because RocksDB may abort when
+ * it is closed with an iterator left open. */
+TEST("0.5", 0, a_scan_that_ends_early_destroys_its_iterator) {
+    create_store();
+    write_one(PUT("a", "1"));
+    write_one(PUT("b", "2"));
+    rocksdb_compact_range(store.db, NULL, 0, NULL, 0);
+    unsigned long before = pinned_bytes();
+    expect_scan(SLICE_EMPTY, SLICE_LITERAL("aa"), 9, "a=1");
+    assert_holds(0, pinned_bytes() <= before,
+                 "the scan reached `end`, and did not destroy its iterator");
+    expect_scan(SLICE_EMPTY, SLICE_LITERAL("z"), 1, "a=1");
+    assert_holds(0, pinned_bytes() <= before,
+                 "the visitor returned false, and the scan did not destroy its iterator");
     close_store();
 }
 

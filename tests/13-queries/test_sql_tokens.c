@@ -76,6 +76,7 @@ TEST("0.1", 1, tokens_need_no_space_between_them) {
 TEST("0.1", 1, a_point_starts_a_number_only_before_a_digit) {
     expect_tokens(1, ".5", "numeric(.5)");
     expect_tokens(1, ".*", "punctuation(.) operator(*)");
+    note("the text is \".\"; the byte after its end is a digit, which must not be read");
     expect_tokens(1, ".", "punctuation(.)");
 }
 

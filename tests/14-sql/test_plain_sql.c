@@ -1,6 +1,7 @@
 /* test_plain_sql.c - lesson 0. The full SQL layer reads what plain_sql.c writes, and vice versa. */
 #include <stdio.h>
 
+#include "co.h"
 #include "plain_sql.h"
 #include "property.h"
 #include "session_fixture.h"
@@ -140,6 +141,20 @@ SQL_TEST("0.2", 5, only_an_unknown_name_is_reported_as_not_found) {
     plain_sql_free(db);
 }
 
+/* The name is in the write buffer, so only the read of the descriptor waits, and is cancelled. */
+SQL_TEST("0.2", 5, a_failed_read_of_the_descriptor_is_reported) {
+    struct sql_table table;
+    struct plain_sql *db = begin(client);
+    struct slice id = plain_encode_id(db, 101);
+    assert_ok(txn_put(db->txn, plain_name_key(db, "people"), id, &error), &error);
+    co_cancel(co_self());
+    enum status status = plain_find_table(db, "people", &table, &error);
+    assert_holds(5, status == STATUS_CANCELLED,
+                 "reading the descriptor failed with CANCELLED, but you returned %s",
+                 status_name(status));
+    plain_sql_free(db);
+}
+
 /* ---- rows ----------------------------------------------------------------------------------- */
 
 static struct sql_datum text_or_null(const char *text) {
@@ -203,6 +218,12 @@ SQL_TEST("0.3", 3, an_insert_never_overwrites_a_row) {
 
 /* ---- scans ---------------------------------------------------------------------------------- */
 
+static void close_scan(struct plain_table_scan *scan) {
+    assert_holds(0, fixture_open_cursors(scan->txn) == (scan->cursor != NULL ? 1 : 0),
+                 "each finished cursor must be closed, and scan->cursor then set to NULL");
+    if (scan->cursor != NULL) txn_scan_close(scan->cursor);
+}
+
 /* Stores the keys a to e and x, and scans spans such as "ac", which is [a, c), in pages of two. */
 static void assert_scan(const char *expected, struct client *client, const char *bounds) {
     struct plain_sql *db = begin(client);
@@ -230,9 +251,7 @@ static void assert_scan(const char *expected, struct client *client, const char 
     assert_holds(4, strcmp(expected, found) == 0,
                  "in pages of two rows, the spans%s gave the keys \"%s\" instead of \"%s\"", shown,
                  found, expected);
-    assert_holds(0, fixture_open_cursors(db->txn) == (scan.cursor != NULL ? 1 : 0),
-                 "each finished cursor must be closed, and scan->cursor then set to NULL");
-    if (scan.cursor != NULL) txn_scan_close(scan.cursor);
+    close_scan(&scan);
     plain_sql_free(db);
 }
 
@@ -255,7 +274,7 @@ SQL_TEST("0.4", 5, a_failed_read_is_not_the_end_of_the_table) {
     enum status status = plain_next_row(&scan, &row, &error);
     assert_holds(5, status == STATUS_CANCELLED, "a read failed with CANCELLED, but you returned %s",
                  status_name(status));
-    if (scan.cursor != NULL) txn_scan_close(scan.cursor);
+    close_scan(&scan);
     plain_sql_free(db);
 }
 
