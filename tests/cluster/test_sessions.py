@@ -42,8 +42,8 @@ def exchange(client, data=b""):
         client.send(data)
     while b"Z" not in replies and b"SFATAL" not in replies.get(b"E", b""):
         kind, body = client.receive()
-        replies[kind] = replies.get(kind, b"") + body
-    return replies
+        replies.setdefault(kind, bytearray()).extend(body)
+    return {kind: bytes(body) for kind, body in replies.items()}
 
 
 def ending(client, data=b""):

@@ -652,8 +652,10 @@ int main(int argc, char **argv) {
     harness.report =
         mmap(NULL, sizeof(struct report), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANON, -1, 0);
     if (harness.report == MAP_FAILED) harness_die("mmap");
-    install_handlers();
-    if (!options.no_fork) make_todo_log();
+    if (!options.no_fork) {
+        install_handlers();
+        make_todo_log();
+    }
 
     unsigned registered = count_picked(&options);
     unsigned counts[SKIPPED + 1] = {0};
