@@ -3,6 +3,13 @@
 # Without Python, it is installed first.
 TOOL = { command -v python3 >/dev/null || $(INSTALL_DEPS) lib/deps >&2; } && CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
 
+TOOLS.debug    := exercises/tool/debug-deps
+TOOLS.grade    := $(if $(TRACE),$(TOOLS.debug))
+TOOLS.film     := $(if $(AT),$(TOOLS.debug))
+TOOLS.hunt     := $(if $(CH),lib/deps tests/deps)
+TOOLS.mutants  := lib/deps tests/deps
+TOOLS.lessons  := $(wildcard tests/lessons/deps)
+
 ## learn | make warmup | the first five minutes: lose a write to a power cut, and fix it
 warmup:
 	@$(TOOL)/warmup.py
@@ -36,7 +43,7 @@ challenge:
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)
 ## learn | make hint CH=01 LESSON=2 | show the next hint
 ## learn | make solution CH=01 LESSON=2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
-## learn | make progress | show where you are in the course, and what comes next
+## learn | make progress | show where you are on the short route (ALL=1: also optional lessons, labs, the project and challenges)
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files
@@ -46,17 +53,17 @@ challenge:
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
-## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md)
+## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md; TRANSCRIPTS=0: run nothing)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
 ## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
 EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam lab
 $(EXERCISES):
-	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
+	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART TRANSCRIPTS ALL,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
 ## teach | make handout | export the project without its solutions (DIR=)
 ## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; CH=: chapters; POINTS=, WEIGHTS=, SEED=, DIR=)
 handout autograder:
-	@$(TOOL)/$(if $(filter handout,$@),handout,assignment).py $(foreach word,STAGE NAME CH POINTS WEIGHTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+	@$(TOOL)/$(if $(filter handout,$@),handout,assignment).py $(foreach word,STAGE NAME CH POINTS WEIGHTS SEED DIR,$(if $(filter command override,$(origin $(word))),$(word)="$($(word))"))
 
 ## learn | make model | drop a rule of the transaction protocol and show the shortest failing history (WITHOUT=one-ticket)
 # The test's own output is indented by six columns; the rest comes from the harness.

@@ -11,12 +11,14 @@ SUITE_BINS := $(foreach t,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(wildcard tests/$
 LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
 HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c tests/harness/property.c tests/harness/event_log.c))
 
-$(foreach d,$(sort harness $(SUITE_DIRS)),\
-  $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) $(if $(filter final,$(d)),-iquote tests/sim) $(QUOTE.final) $(PKG_CFLAGS.tests) $(PKG_CFLAGS.final))))
-
 # A suite of chapter N: the test file, the harness, helpers beside it, lib/ and chapters 1..N.
 # Suites of lib and of the harness link lib/ only, all others (sim, final) everything.
 suite_layer   = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
+
+$(foreach d,$(sort harness $(SUITE_DIRS)),\
+  $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) $(if $(filter final,$(d)),-iquote tests/sim) $(QUOTE.final) $(PKG_CFLAGS.tests) \
+    $(if $(call suite_layer,$(d)),,$(PKG_CFLAGS.final)),$(call suite_layer,$(d)))))
+
 # The page's cluster has no etcd API and no HTTP parser, so its suites link the browser's stand-ins for them.
 PAGE_WHOLE    = $(filter-out %/node_etcd.o %/http_request.o,$(WHOLE)) $(call object,$(patsubst %,final/live/browser/%_absent.c,etcd http))
 suite_objects = $(if $(suite_layer),$(call upto,OBJ,$(suite_layer)),$(if $(filter live,$(1)),$(PAGE_WHOLE),$(WHOLE)))
@@ -59,23 +61,26 @@ tested_dirs    := $(if $(SUITE),$(sort $(foreach s,$(picked_suites:$(B)/tests/%=
 # $(call job_files,folders) are those files; $(call job_dirs,files,tiers,condition) the folders that have such a job.
 job_files = $(wildcard $(patsubst %,tests/%/jobs,$(filter-out $(SKIP),$(1))))
 job_dirs  = $(sort $(if $(1),$(shell awk 'index(" $(2) ", " " $$1 " ") $(3) { print FILENAME }' $(1) | cut -d/ -f2)))
-# $(call install_for,folders,tiers). Where a package cannot be installed, the scripts say so.
+# $(call deps_of,folders,tiers) are the deps files of those jobs.
 deps_of     = $(wildcard $(foreach d,$(1),tests/$(d)/deps $(2:%=tests/$(d)/%-deps)))
-install_for = $(if $(deps_of),-@$(INSTALL_DEPS) $(deps_of))
 CHECK_PARTS = $(filter-out test soak tool,$(sort $(shell awk '/^[a-z]/ { print $$1 }' /dev/null $(wildcard tests/*/jobs))))
 
+# Plain `make test` leaves the tier "breadth" to `make check`.
+with_breadth    := $(CH)$(SUITE)$(VARIANT)$(filter soak,$(MAKECMDGOALS))
+test_tiers      := test $(if $(with_breadth),breadth)
 picked_jobs     := $(if $(SUITE),,$(call job_files,$(picked_dirs)))
 bare_dirs       := lib $(if $(CH),$(call job_dirs,$(picked_jobs),$(CHECK_PARTS),&& /@bare/))
 tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) $(bare_dirs),$(tested_dirs)),programs)
+tested_programs := $(if $(with_breadth),$(tested_programs),$(NODE_BINS) $(FINAL_BINS))
 
-## test | make test | run the unit, simulation, cluster and SQL tests and the quick page checks (SKIP="cluster sql")
+## test | make test | run the chapters' suites, the SQL scripts, and some simulated and real clusters (SKIP="cluster sql")
 ## test | make test CH=04 | run the tests of one chapter, or of another folder of tests/ such as lib, sim, sql or cluster
 ## test | make test SUITE=log | run one suite, tests/*/test_log.c
 # Limits on time only end a test that hangs, so a busy machine must not reach them.
 RUN_TESTS = CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-120000} python3 tests/harness/run_suites.py --build=$(B) $(if $(LIST),--list)
+TOOLS.test = $(call deps_of,$(call job_dirs,$(picked_jobs),$(test_tiers) $(if $(CH),$(CHECK_PARTS))),$(test_tiers) $(if $(CH),tools))
 test: $(picked_suites) $(tested_programs)
-	$(call install_for,$(call job_dirs,$(picked_jobs),test $(if $(CH),$(CHECK_PARTS))))
-	@$(RUN_TESTS) $(if $(SUITE)$(filter $(CH) $(CH)-%,$(CHAPTERS)),,--progress) $(if $(CH)$(SUITE)$(V),,--brief) $(if $(CH),--whole) $(picked_suites) $(picked_jobs)
+	@$(RUN_TESTS) --tiers="$(test_tiers)" --skip="$(filter $(SKIP),$(picked_dirs))" $(if $(SUITE)$(filter $(CH) $(CH)-%,$(CHAPTERS)),,--progress) $(if $(CH)$(SUITE)$(V),,--brief) $(if $(CH),--whole) $(picked_suites) $(if $(SUITE),,$(wildcard $(picked_dirs:%=tests/%/jobs)))
 
 LINT_ENV    = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
 all_jobs    = $(wildcard tests/*/jobs)
@@ -83,9 +88,8 @@ check_parts = $(if $(filter-out $(CHECK_PARTS),$(PART)),$(error PART is one or m
 
 ## test | make check | run the slower checks (PART=lint: one of those in tests/README.md; SKIP=fuzzing; PROOFS=3, MUTANTS=all, SAMPLE=7, SINCE=commit)
 # Each part runs even if an earlier one has failed.
+TOOLS.check = $(wildcard diagrams/deps exercises/tool/merge-deps) $(call deps_of,cluster $(call job_dirs,$(all_jobs),$(check_parts)),breadth $(check_parts))
 check: $(if $(filter check,$(MAKECMDGOALS)),$(if $(call job_dirs,$(all_jobs),$(check_parts),&& !/@bare/),all,headers))
-	-@$(INSTALL_DEPS) $(wildcard diagrams/deps tests/cluster/deps)
-	$(call install_for,$(call job_dirs,$(all_jobs),$(check_parts)),$(check_parts))
 	@$(LINT_ENV) CAIRN_SCRIPT_LIMIT=$${CAIRN_SCRIPT_LIMIT:-14400} $(RUN_TESTS) --progress --tiers="$(check_parts)" $(all_jobs)
 
 ## test | make verdicts | check only transcripts and step proofs; a pass is cached until its files change
@@ -93,9 +97,9 @@ verdicts:
 	@$(MAKE) check PART="proofs transcripts"
 
 ## test | make soak | run the long campaigns, which take hours (CH=sim: those of one folder; MINUTES=60: sized to fit)
+TOOLS.soak = $(wildcard exercises/tool/merge-deps) $(call deps_of,$(call job_dirs,$(call job_files,$(picked_dirs)),soak),breadth soak) \
+             $(if $(filter tests/site/jobs,$(picked_jobs)),exercises/tool/deps final/live/deps)
 soak: $(picked_suites) $(tested_programs)
-	$(call install_for,$(call job_dirs,$(call job_files,$(picked_dirs)),soak),soak)
-	$(if $(filter tests/site/jobs,$(picked_jobs)),-@$(INSTALL_DEPS) exercises/tool/deps final/live/deps)
 	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000}; CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
 	$(RUN_TESTS) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --tiers=soak $(call job_files,$(picked_dirs))
 
@@ -110,7 +114,7 @@ asan tsan:
 # Suites only: slow by a factor of about thirty.
 VALGRIND := valgrind -q --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite --show-leak-kinds=definite
 valgrind:
-	@CAIRN_UNDER="$(VALGRIND)" CAIRN_TEST_LIMIT=600000 CAIRN_SUITE_LIMIT=3600 $(MAKE) test SKIP="$(test_dirs)"
+	@CAIRN_UNDER="$(VALGRIND)" CAIRN_TEST_LIMIT=600000 CAIRN_SUITE_LIMIT=3600 $(MAKE) test with_breadth=1 SKIP="$(test_dirs)"
 
 ## test | make coverage | run the tests and report line coverage per folder
 coverage:
@@ -119,8 +123,8 @@ coverage:
 	python3 tests/lint/coverage.py build/cov && exit $$status
 
 ## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (SINCE=commit: only on those that have changed; LINT_TIDY=0: no clang-tidy)
+TOOLS.lint := tests/lint/deps
 lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-sql)
-	@$(INSTALL_DEPS) tests/lint/deps
 	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
 ## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)

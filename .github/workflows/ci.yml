@@ -46,6 +46,8 @@ jobs:
       - name: Install GNU make
         if: runner.os == 'macOS'
         run: brew install make
+      - name: Warm up
+        run: ${{ matrix.make }} warmup
       - name: Run a query
         run: echo 'SELECT 6 * 7;' | ${{ matrix.make }} run | grep -x ' *42'
       - name: Test

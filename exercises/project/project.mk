@@ -2,7 +2,7 @@
 # one of these lists. The flags of the reference are for editors and linters.
 PROJECT        := exercises/project
 include $(PROJECT)/flags.mk
-PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c $(PROJECT_SIM:=/*.c))) $(OBJ.lib)
+PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c) $(addprefix project/,$(wildcard $(PROJECT_SIM:=/*.c)))) $(OBJ.lib)
 PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
 $(eval $(call compile_dir,$(PROJECT)/host,lib))
 $(eval $(call compile_dir,$(PROJECT)/paxos,lib,-iquote $(PROJECT)/host))
@@ -16,6 +16,11 @@ $(call remember,$(B)/lists/project/compile,$(COMPILE.$(PROJECT)/src))
 $(call remember,$(B)/lists/project/grader,$(PROJECT_GRADER) $(PKG_LIBS.lib))
 $(call remember,$(B)/lists/project/node,$(PROJECT_NODE) $(PKG_LIBS.lib))
 OBJECTS += $(if $(filter project-objects,$(MAKECMDGOALS)),$(PROJECT_GRADER) $(PROJECT_NODE))
+
+# The project compiles the simulator for itself, so that it needs none of the libraries and tools of the chapters.
+$(B)/obj/project/%.o: %.c $(B)/obj/$(PROJECT)/grader/.flags
+	$(call say,CC    $<)
+	$(Q)mkdir -p $(@D) && $(COMPILE.$(PROJECT)/grader) $(TO_OBJECT)
 
 .PHONY: project-objects
 project-objects: $(PROJECT_GRADER) $(PROJECT_NODE)

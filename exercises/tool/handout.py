@@ -50,8 +50,9 @@ Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
     make help                        # the other commands
 
 You need GNU make 4.2 (on a Mac: `brew install make`, then type `gmake`). The first run installs a C compiler, Python,
-libuv, xxHash and protobuf-c if they are missing, which needs root or `sudo` on Linux. The chapters and lessons that
-the pages mention are in the full course. You can do every stage without them.
+libuv, xxHash, uthash and protobuf-c if they are missing. On Linux that needs root or `sudo`, except that with apt the
+libraries can go into `~/.cache/cairn`. The chapters and lessons that the pages mention are in the full course.
+You can do every stage without them.
 """
 
 
@@ -85,8 +86,8 @@ def handout_files() -> Files:
     return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
             ".gitattributes": Path(".gitattributes").read_text(),
             "Makefile": (CLASSROOM / "Makefile").read_text(),
-            "lib/deps": re.sub(r"tool:protoc.*\n", "", Path("lib/deps").read_text()),
-            f"{TOOL}/deps.sh": Path("tests/lint/deps.sh").read_text()}
+            "lib/deps": Path("lib/deps").read_text(),
+            **{f"{TOOL}/{name}": Path("tests/lint", name).read_text() for name in ("deps.sh", "deps_cache.sh")}}
 
 
 def export_handout(options: Options) -> None:

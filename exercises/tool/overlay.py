@@ -12,6 +12,7 @@ overlays, and no two runs, compile the same thing twice.
 import glob
 import hashlib
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -30,7 +31,7 @@ CHECKED_LINK = [*CHECK, *(["-no-pie"] if sys.platform == "linux" else [])]
 CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", "-DARENA_REDZONE_BYTES=16", *CHECK]
 DEBUG_FLAGS = ["-O0", "-fno-inline"]
 OBJECTS = f"{BUILD}/exercise/objects"
-CORES = os.cpu_count() or 1
+CORES = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 MAKING = threading.Lock()  # two runs of make at once would write the same files
 
 
@@ -48,6 +49,7 @@ def run(command, **more):
 
 def build(goals):
     """Has make bring the goals (paths below build/) up to date; says so if there is work to do."""
+    shows_progress = sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
     with MAKING, subprocess.Popen([MAKE, "-s", "V=1", f"-j{CORES}", *(f"{BUILD}/{goal}" for goal in goals)], text=True,
                                   errors="replace", stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, env=plain_environment()) as make:
@@ -55,7 +57,13 @@ def build(goals):
         for line in make.stdout:
             if line.startswith("  CC ") and not any(old.startswith("  CC ") for old in said):
                 print("building the lower layers (only once; a minute or two on a clean clone) ...", file=sys.stderr)
+            if line.startswith("installing "):
+                sys.stderr.write(line)
+            elif shows_progress and (step := re.search(r"step \d+ of \d+", line)):
+                print(f"{step[0]}\r", end="", file=sys.stderr, flush=True)
             said.append(line)
+    if shows_progress:
+        print("\033[K", end="", file=sys.stderr, flush=True)
     if make.returncode != 0:
         raise Trouble("the reference does not build:\n" + "".join(said))
 
@@ -107,7 +115,7 @@ def can_check():
 
 def tell_editors():
     """Has make write down how every file is compiled, and the headers that are generated."""
-    if run([MAKE, "headers"]).returncode != 0:
+    if subprocess.run([MAKE, "-s", "headers"], stdout=sys.stderr, env=plain_environment(), check=False).returncode != 0:
         print("what the build needs is missing (make deps); editors know how your files are compiled after make grade")
 
 

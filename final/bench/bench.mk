@@ -2,16 +2,18 @@
 
 .PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-update bench-engines
 
+$(foreach b,ranges tracing catalog feed,$(eval TOOLS.bench-$(b) := final/bench/deps))
+$(foreach b,tls backup search update,$(eval TOOLS.bench-$(b) := final/bench/deps final/bench/postgres-deps))
+
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
 ## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; an hour
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
 RUNS_MODEL := $(if $(filter 1,$(PEERS)),$(if $(findstring --parts,$(ARGS)),$(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS)),all))
+TOOLS.bench := $(if $(filter 1,$(PEERS)),$(wildcard final/bench/*deps),final/bench/deps $(if $(filter 1,$(QUERIES)),final/bench/postgres-deps))
 bench: $(FINAL_BINS) $(BENCH_BINS) $(if $(RUNS_MODEL),$(B)/bench/model_bench)
 ifeq ($(PEERS),1)
-	@$(INSTALL_DEPS) $(wildcard final/bench/*deps)
 	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
 else ifeq ($(QUERIES),1)
-	@$(INSTALL_DEPS) final/bench/deps final/bench/postgres-deps
 	@BUILD=$(B) tests/python -u final/bench/queries.py $(ARGS)
 else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
@@ -19,20 +21,19 @@ endif
 
 ## bench | make bench-capacity | the CPU time of a transaction on 1, 3, 6 and 9 real nodes, to check the model; ten minutes (TPCC_DIR=: also TPC-C)
 .PHONY: bench-capacity
+TOOLS.bench-capacity := final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
 bench-capacity: $(FINAL_BINS)
-	@$(INSTALL_DEPS) final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
 	@BUILD=$(B) tests/python -u final/bench/peers.py --parts capacity capacity-tpcc --print $(ARGS)
 
 ## bench | make bench-etcd | puts, reads and watchers on three nodes, compared with etcd; two minutes
+TOOLS.bench-etcd := final/bench/etcd-deps
 bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
-	@$(INSTALL_DEPS) final/bench/etcd-deps
 	@BUILD=$(B) tests/python -u final/bench/etcd.py $(ARGS)
 
 ## bench | make bench-ranges | the cost of ranges (ARGS=commit, idle, failover, load, bulk or garbage)
 ## bench | make bench-tls | the cost of TLS for point reads, compared with PostgreSQL; two minutes
 ## bench | make bench-tracing | the cost of tracing for point reads: off, on, and with a failed collector; two minutes
 bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
-	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-tls,$@),final/bench/postgres-deps)
 	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-catalog | the cost of pg_dump with 250 to 5,000 tables; one minute
@@ -41,7 +42,6 @@ bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
 ## bench | make bench-search | indexing and searching 100,000 documents, compared with PostgreSQL's GIN; two minutes
 ## bench | make bench-update | an UPDATE of a million rows beside other clients, compared with PostgreSQL; ten minutes (ARGS=--rows=100000)
 bench-catalog bench-backup bench-feed bench-search bench-update: $(FINAL_BINS)
-	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup bench-search bench-update,$@),final/bench/postgres-deps)
 	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-limits | the longest iteration of the event loop at each documented limit
@@ -55,8 +55,8 @@ bench-engines: $(B)/bench/engine_bench
 
 ## bench | make bench-model | a model of the capacity of 1, 3, 9 and 27 nodes, in the simulator; five minutes (ARGS=--help)
 .PHONY: bench-model
+TOOLS.bench-model := $(if $(findstring --calibrate,$(ARGS)),final/bench/deps)
 bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FINAL_BINS))
-	@$(if $(findstring --calibrate,$(ARGS)),$(INSTALL_DEPS) final/bench/deps)
 	@BUILD=$(B) tests/python -u final/bench/model.py $(ARGS)
 
 # The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
@@ -71,5 +71,5 @@ $(eval $(call program,bench/model_bench,$(call object,$(wildcard final/bench/mod
   $(METERED:$(B)/obj/%=$(B)/metered/%),$$(DIVERTED) $(OWN_LIBS.cairnd) $(WHOLE_LIBS)))
 $(B)/metered/%.o: %.c $(B)/obj/lib/.flags | $(call upto,GEN_H,$(TOP))
 	$(call say,CC    $<)
-	$(Q)mkdir -p $(@D) && $(call flags_of,$<) -O1 -g0 -w -fsanitize-coverage=trace-pc -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(call flags_of,$<) -O1 -g0 -w -fsanitize-coverage=trace-pc $(TO_OBJECT)
 endif

@@ -13,9 +13,9 @@ LIBCAIRN_OBJ  := $(LIBCAIRN_SRC:%.c=$(B)/pic/%.o)
 
 $(B)/$(LIBCAIRN): $(LIBCAIRN_OBJ)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@ $^ $$(pkg-config --libs libcrypto libnghttp2 libprotobuf-c libssl libxxhash) -pthread
+	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@.tmp $^ $(CACHE_LIBS) $$($(DEPS) pkg-config --libs libcrypto libnghttp2 libprotobuf-c libssl libxxhash) -pthread && mv $@.tmp $@
 	$(said)
 $(B)/pic/%.o: %.c $(B)/obj/final/.flags | $(call upto,GEN_H,$(TOP))
 	$(call say,CC    $<)
-	$(Q)mkdir -p $(@D) && $(COMPILE.final) -w -fPIC -fvisibility=hidden -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(COMPILE.final) -w -fPIC -fvisibility=hidden $(TO_OBJECT)
 include $(wildcard $(LIBCAIRN_OBJ:.o=.d))

@@ -17,6 +17,7 @@ install: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 	$(Q)ln -sf $(LIBCAIRN) "$(INSTALL_ROOT)/lib/$(LIBCAIRN_LINK)"
 	$(Q)umask 022 && sed "s/@VERSION@/$$($(B)/cairn --version | cut -d ' ' -f 2)/" final/client/cairn.pc.in >"$(INSTALL_ROOT)/lib/pkgconfig/cairn.pc"
 	@echo "installed cairn and cairnd in $(INSTALL_ROOT)/bin, and libcairn in $(INSTALL_ROOT)/lib"
+	$(if $(CACHE_ROOT),@echo "warning: they load libraries from $(CACHE_ROOT) and need that directory to stay" >&2)
 
 ## run | make uninstall | remove the installed files
 uninstall:
@@ -24,9 +25,12 @@ uninstall:
 	$(Q)rmdir "$(INSTALL_ROOT)/share/doc/cairn" 2>/dev/null || true
 
 ## run | make package | build a Debian package in build/
+ifneq ($(and $(filter package,$(MAKECMDGOALS)),$(wildcard $(CACHE_ROOT))),)
+$(error a package must not depend on the libraries in $(CACHE_ROOT). Delete that link, and run make package with root or sudo)
+endif
+TOOLS.package := $(if $(wildcard /usr/bin/dpkg-deb),final/deploy/deps)
 package: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 	@command -v dpkg-deb >/dev/null || { echo "make package needs a Debian-based system; use make install" >&2; exit 1; }
-	@$(INSTALL_DEPS) final/deploy/deps
 	$(Q)rm -rf $(B)/package && $(MAKE) install DESTDIR=$(B)/package PREFIX=/usr >/dev/null
 	$(Q)sh final/deploy/make-deb $(B)/package $(B)
 

@@ -24,9 +24,9 @@ build/live/cluster.js: $(LIVE_OBJ)
 	$(said)
 build/live/%.o: %.c | headers build/live/include
 	$(call say,EMCC  $<)
-	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) $(TO_OBJECT)
 build/live/gen/%.o: build/gen/%.c | headers build/live/include
-	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) $(TO_OBJECT)
 # Headers of the system that are the same for every machine.
 build/live/include: final/live/live.mk
 	$(Q)mkdir -p $@ && ln -sfn /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c /usr/include/utlist.h /usr/include/uthash.h $@

@@ -1,6 +1,8 @@
 """The runner of the Python tests, and assertions that say what they saw. A test is a function named as a sentence."""
 import os
 import random
+import shutil
+import subprocess
 import sys
 import time
 import traceback
@@ -13,6 +15,7 @@ _result_path = os.environ.pop("CAIRN_RESULT", None)
 # When the script's share of `make soak MINUTES=` ends (tests/harness/soak.py).
 _deadline = float(os.environ.pop("CAIRN_DEADLINE", 0))
 _tests = []
+after_each = []  # functions that run when a test has ended
 failures = []  # the names of the tests that have failed so far
 
 
@@ -49,6 +52,25 @@ def needs_linux(what):
     """Skips a test on other systems."""
     if sys.platform != "linux":
         skip(f"it needs Linux's {what}")
+
+
+def lacks(tool):
+    """Ends a test whose client or tool is not installed. It is skipped, except under .ci/run."""
+    assert not os.environ.get("CAIRN_REQUIRE_TOOLS"), f"{tool} is not installed"
+    skip(f"{tool} is not installed")
+
+
+def needs(program, path=None):
+    if not shutil.which(program, path=path):
+        lacks(program)
+
+
+def python_with(*modules):
+    """A Python that can import the modules: the system's, the user's, or that of tests/lint/deps_cache.sh."""
+    for python in filter(shutil.which, ("/usr/bin/python3", "python3", "cairn-python3")):
+        if subprocess.run([python, "-c", f"import {', '.join(modules)}"], capture_output=True).returncode == 0:
+            return python
+    return lacks(f"the Python module {' or '.join(modules)}")
 
 
 def equal(expected, seen, what=""):
@@ -126,6 +148,8 @@ def attempt(name, function):
         traceback.print_exc(file=sys.stdout)
         verdict, notes = "FAIL", [*summarize(problem), f"again: {os.path.relpath(sys.argv[0])} {name.split()[0]}"]
         failures.append(name)
+    for clean_up in after_each:
+        clean_up()
     print(f"{verdict:<4} {name} ({time.monotonic() - start:.1f} s)", *notes, sep="\n     ", flush=True)
     return verdict
 
@@ -183,11 +207,11 @@ def main():
     from the others; both may be repeated. For run_suites.py, --parts prints the parts that have picked tests."""
     asked = list(filter(is_asked_for, _tests))
     picked = rotated([function for function in asked if not what_it_needs(function)])
-    needs = list(filter(None, map(what_it_needs, asked)))
+    unmet = list(filter(None, map(what_it_needs, asked)))
     if "--parts" in sys.argv:
         print(*dict.fromkeys(map(part_of, picked)))
-    if needs and not (picked and values_of("--part=")):  # the run that listed the parts has counted them
-        print(f"left: {len(needs)} tests need {', '.join(sorted(set(needs)))}")
+    if unmet and not (picked and values_of("--part=")):  # the run that listed the parts has counted them
+        print(f"left: {len(unmet)} tests need {', '.join(sorted(set(unmet)))}")
     if "--parts" in sys.argv:
         sys.exit(0)
 

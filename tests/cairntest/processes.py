@@ -114,7 +114,16 @@ def clean_up():
     _directories.clear()
 
 
+def remove_stopped_clusters():
+    """Frees their disk space. A cluster that is still running may be shared with the next test."""
+    if not (check.failures and os.environ.get("CLUSTER_KEEP")):
+        running = {str(cluster.directory) for cluster in _clusters if cluster.pids()}
+        for path in {str(cluster.directory) for cluster in _clusters}.intersection(_directories) - running:
+            shutil.rmtree(path, ignore_errors=True)
+
+
 atexit.register(clean_up)
+check.after_each.append(remove_stopped_clusters)
 
 
 def on_signal(number, _frame):
@@ -128,7 +137,13 @@ for _number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
 
 # ---- programs ----------------------------------------------------------------------------------------
 
+def needs_program_of(command, options):
+    if "/" not in str(command[0]):
+        check.needs(command[0], (options.get("env") or os.environ).get("PATH"))
+
+
 def spawn(command, **options):
+    needs_program_of(command, options)
     child = subprocess.Popen(command, **options)
     _children.append(child)
     return child
@@ -136,6 +151,7 @@ def spawn(command, **options):
 
 def run_program(command, deadline_s=60.0, errors="replace", **options):
     """Runs to the end: (exit status, what it printed on both outputs)."""
+    needs_program_of(command, options)
     options.setdefault("stdin", subprocess.DEVNULL)
     done = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           timeout=deadline_s * SLOW, **options)

@@ -132,7 +132,7 @@ def a_directory_remembers_the_shape_of_its_cluster():
 
 
 @test
-def a_failed_make_run_stops_the_nodes_that_it_started_and_no_others():
+def make_run_stops_the_nodes_that_it_started_and_no_others():
     cluster = Cluster()
     # BARE and FINAL_BINS keep make from touching the build.
     make = [os.environ.get("MAKE", "make"), "-C", ROOT, "run", "BARE=yes", "FINAL_BINS=Makefile", f"BIN={os.path.dirname(CAIRN)}",
@@ -149,6 +149,19 @@ def a_failed_make_run_stops_the_nodes_that_it_started_and_no_others():
     code, text = run_program([*make, "NODES=5"])
     equal(2, code, text)
     equal(3, len(cluster.pids()), "nodes that were running before")
+
+    pids = cluster.pids()
+    within(run_program(make)[1], "keep running")
+    equal(pids, cluster.pids(), "the nodes after a second prompt has ended")
+    os.kill(pids.pop(), signal.SIGKILL)
+    until("the end of one node", lambda: len(cluster.pids()) == 2)
+    equal(0, *run_program(make))
+    until("the end of the node that make restarted", lambda: sorted(cluster.pids()) == sorted(pids))
+    equal(0, run_program([CAIRN, "cluster", "stop", f"--dir={cluster.directory}"])[0])
+
+    within(run_program(make)[1], "node 3 stopped", "KEEP=1")
+    equal(0, *run_program([*make, "KEEP=1"]))
+    equal(3, len(cluster.pids()), "nodes with KEEP=1")
     equal(0, run_program([CAIRN, "cluster", "stop", f"--dir={cluster.directory}"])[0])
 
 

@@ -1,9 +1,8 @@
 """Clients that other people wrote: psql, pgbench, psycopg2, node-postgres."""
 import os
-import shutil
 
 from cairntest import processes
-from cairntest.check import equal, say, skip, test, within
+from cairntest.check import equal, python_with, say, skip, test, within
 from cairntest.processes import Cluster, run_program
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -116,7 +115,7 @@ def pgbench_runs_a_script_in_each_protocol():
 @test
 def psycopg2_binds_commits_fails_and_cancels():
     cluster = shared()
-    python = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"
+    python = python_with("psycopg2")
     code, text = run_program([python, os.path.join(HERE, "client_psycopg2.py"), *(node.port for node in cluster.nodes)])
     equal(0, code, text)
     say(text.strip().splitlines()[-1])
@@ -124,7 +123,7 @@ def psycopg2_binds_commits_fails_and_cancels():
 
 @test
 def asyncpg_connects_binds_and_copies():
-    python = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"
+    python = python_with("asyncpg")
     equal((0, ""), run_program([python, os.path.join(HERE, "client_asyncpg.py"), shared()[1].port]))
 
 
@@ -152,7 +151,6 @@ def node_modules():
     """Where pg is: Debian has a package of it, elsewhere npm gets it."""
     if os.path.isdir(f"{DEBIAN_MODULES}/pg"):
         return DEBIAN_MODULES
-    assert shutil.which("npm"), "neither node-pg nor npm is installed; leave node-postgres out with CLUSTER_NO_NODE=1"
     if not os.path.isdir(os.path.join(NODE_MODULES, "node_modules", "pg")):
         os.makedirs(NODE_MODULES, exist_ok=True)
         with open(os.path.join(NODE_MODULES, "package.json"), "w") as file:
@@ -185,7 +183,7 @@ def compare_program(name, *command, env=None):
 
 @test
 def a_program_in_python_gets_what_postgresql_answers():
-    compare_program("python.py", "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3")
+    compare_program("python.py", python_with("psycopg2"))
 
 
 @test

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import tempfile
 
-from cairntest.check import equal, skip, test, within
+from cairntest.check import equal, python_with, test, within
 from cairntest.etcd_tools import ENV, Http, b64, etcdctl, etcdctl_command, leader_port, ports_of
 from cairntest.processes import CAIRN, READY_S, ROOT, Cluster, run_program, spawn, temporary_directory, until
 
@@ -324,9 +324,7 @@ def run_client_with_failover(cluster, command, **env):
 
 @test
 def python_etcd3_keeps_its_watch_and_lease_while_the_leader_is_killed():
-    python = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"
-    if run_program([python, "-c", "import etcd3"])[0] != 0:
-        skip("the Python module etcd3 is not installed")
+    python = python_with("etcd3")
     run_client_with_failover(shared(), [python, f"{ROOT}/tests/cluster/client_etcd3.py"])
 
 

@@ -8,14 +8,13 @@ import tempfile
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, soak, test, within
+from cairntest.check import equal, fails, python_with, say, soak, test, within
 from cairntest.postgres import Postgres, program
 from cairntest.processes import CAIRN, ROOT, Cluster, run_program, spawn, until
 from test_bank import ACCOUNTS, TOTAL, Bank
 
 ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))
 NOW = "SELECT cluster_logical_timestamp()"
-PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"  # the one that has the drivers
 
 
 def messages_of(result):
@@ -218,7 +217,7 @@ def a_driver_pages_through_a_feed_and_bad_input_is_refused():
         fails("57014", lambda: sql.query("COPY (READ FEED f) TO STDOUT"))
         equal(2, cluster.cairn("feed", "t; DROP TABLE t")[0])
         equal(2, cluster.cairn("feed")[0])
-        equal((0, "2 2 1 4 3\n"), run_program([PYTHON, "-c", ASYNCPG, cluster.port]))
+        equal((0, "2 2 1 4 3\n"), run_program([python_with("asyncpg"), "-c", ASYNCPG, cluster.port]))
 
 
 @test
@@ -305,7 +304,7 @@ def the_example_mirrors_a_feed_in_postgresql():
     with Cluster() as cluster, Postgres() as postgres, postgres.connect() as target:
         bank = Bank(cluster)
         hosts = ",".join(f"127.0.0.1:{node.port}" for node in cluster.nodes)
-        command = [PYTHON, f"{ROOT}/final/client/example/mirror.py", f"postgresql://cairn@{hosts}",
+        command = [python_with("psycopg2"), f"{ROOT}/final/client/example/mirror.py", f"postgresql://cairn@{hosts}",
                    "accounts", f"postgresql://cairn@127.0.0.1:{postgres.port}", "copy"]
         mirror = spawn(command, stderr=subprocess.DEVNULL)
         columns = iter(("a numeric DEFAULT 0.12345678901234567890, ADD b bytea DEFAULT '\\x00ff'",

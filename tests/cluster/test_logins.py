@@ -4,7 +4,7 @@ import json
 import os
 import signal
 
-from cairntest.check import equal, skip, soak, test, within
+from cairntest.check import equal, needs, skip, soak, test, within
 from cairntest.processes import until
 from cairntest.secure import SecureCluster, run
 from test_clients import HERE, node_modules
@@ -50,6 +50,7 @@ def psql_logs_in_with_scram_or_a_certificate():
 
 @test
 def a_node_names_its_ca_when_it_asks_for_a_certificate():
+    needs("openssl")
     text = run("sh", "-c", f"openssl s_client -connect 127.0.0.1:{shared().port} -CAfile {shared().ca} </dev/null")
     within(text, "Acceptable client certificate CA names\nCN")
 

@@ -3,10 +3,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from cairntest.check import equal, slow, within
+from cairntest.check import equal, python_with, slow, within
 from cairntest.processes import ROOT, Cluster, run_program, spawn, until
-
-PYTHON = "/usr/bin/python3" if Path("/usr/bin/python3").exists() else "python3"  # where psycopg2 is installed
 
 
 def page(cluster):
@@ -23,7 +21,7 @@ def the_application_of_the_manual_loses_no_transfer_when_its_node_is_killed():
     with Cluster() as cluster, cluster[2].connect() as blocker, cluster[3].connect() as sql:
         sql.run(block(cluster, "sql"))
         blocker.run("BEGIN; SELECT FROM accounts WHERE id = 2 FOR UPDATE")  # the kill must find a transfer half done
-        program = spawn([PYTHON, "-c", block(cluster, "python")], stdout=subprocess.PIPE, text=True)
+        program = spawn([python_with("psycopg2"), "-c", block(cluster, "python")], stdout=subprocess.PIPE, text=True)
         until("the program waits", lambda: sql.query("SELECT FROM pg_locks WHERE NOT granted").rows)
         cluster[1].kill()
         blocker.run("ROLLBACK")

@@ -6,11 +6,9 @@ import threading
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, soak, test, within
+from cairntest.check import equal, fails, python_with, say, soak, test, within
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program
-
-PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"  # the one that has the drivers
 
 
 def farewell(connection):
@@ -57,7 +55,7 @@ def converse(listener, sender):
 
 def run_drivers(listener_port, sender_port):
     client = os.path.join(ROOT, "tests/cluster/client_notify.py")
-    code, text = run_program([PYTHON, client, str(listener_port), str(sender_port)])
+    code, text = run_program([python_with("asyncpg", "psycopg2"), client, str(listener_port), str(sender_port)])
     equal(0, code, text)
     return text
 

@@ -167,8 +167,8 @@ def recover_gives_up_a_range_without_replicas_only_with_force():
 
 @test
 def the_parent_of_every_new_directory_is_synced():
-    if not shutil.which("strace") or run_program(["strace", "true"])[0] != 0:
-        skip("strace is not available")
+    if run_program(["strace", "true"])[0] != 0:
+        skip("strace may not trace here")
     top = os.path.realpath(temporary_directory())
     # Without --found the node creates its directories and then ends.
     _, trace = run_program(["strace", "-y", "-e", "trace=/mkdir|sync", CAIRND, f"--data={top}/a/b",

@@ -7,7 +7,7 @@ import signal
 import threading
 from pathlib import Path
 
-from cairntest.check import equal, test, within
+from cairntest.check import equal, needs, test, within
 from cairntest.ports import free_ports
 from cairntest.processes import CAIRN, CAIRND, temporary_directory, until
 from cairntest.secure import SecureCluster, run
@@ -43,6 +43,7 @@ def new_ca():
 @test
 def a_cluster_moves_to_tls_with_one_restart():
     cluster = shared()
+    needs("psql")
     equal("granite\n", run("sh", "-c", f"{cluster.psql_line} -XAtc 'TABLE stones'"))
     for words in ("status", "node list", "range list", "cluster level", "kv put color grey"):
         cluster.cairn(*words.split())

@@ -3,6 +3,8 @@
 A line has a tier, then a script or suite of that folder, then any further words. The tier says when the job runs:
 
     test         in `make test`, which also finds and runs every suite; a line for suites only gives their duration
+    breadth      in that part of `make check`, and in `make test` with CH=, SUITE= or a sanitizer. A line for suites
+                 takes them out of plain `make test`; of several lines that match a suite, the last one counts
     soak         in `make soak`
     tool         never: it is no test, or another script runs it
     other names  in that part of `make check`
@@ -26,7 +28,7 @@ from typing import Iterator, NamedTuple
 SIZE = re.compile(r"(\d*)~(\d+)")
 SETTING = re.compile(r"[A-Z_]+=")
 FLAGS = ("alone", "ports", "parts", "bare")
-DEFAULT_S = {"test": 2, "soak": 10}
+DEFAULT_S = {"test": 2, "breadth": 2, "soak": 10}
 
 
 class Job(NamedTuple):

@@ -16,14 +16,15 @@ $CAIRN_UNDER is a command that suites are started under: valgrind. A summary of 
 """
 import argparse
 import collections
-import fnmatch
+import contextlib
+import errno
 import glob
 import os
-import queue
 import re
 import resource
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -41,8 +42,9 @@ SCRIPT_LIMIT_S = float(os.environ.get("CAIRN_SCRIPT_LIMIT", "1800"))
 PROGRESS_S = float(os.environ.get("CAIRN_PROGRESS", "20"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 OPEN_FILES = 1024
-CORES = os.cpu_count() or 1
-FIRST_PORT, PORTS_EACH, INDEPENDENT_AT_ONCE = 26000, 600, min(2 * CORES, 10)
+CORES = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+PORTS_EACH, INDEPENDENT_AT_ONCE = 600, min(2 * CORES, 10)
+PORT_BLOCKS = [*range(26000, 32000, PORTS_EACH), *range(10000, 19000, PORTS_EACH)]
 
 
 def kill_session(leader):
@@ -256,18 +258,20 @@ def parts_of(job, env, tally):
 def select(options, env, tally):
     """The suites of the command line, and the jobs of the chosen tiers in its files, longest first."""
     suites = {path: Job("test", path, True) for path in options.paths if os.path.basename(path) != "jobs"}
-    chosen = []
-    for path in (path for path in options.paths if path not in suites):
-        jobs = list(declared(path, options.build))
+    tiers, chosen = options.tiers.split(), []
+    for path in [path for path in options.paths if path not in suites]:
+        has_scripts = os.path.basename(os.path.dirname(path)) not in options.skip.split()
+        jobs = [job for job in declared(path, options.build) if job.is_suite or has_scripts]
         runs = [job for job in jobs if job.program.endswith("/run") and job.tier != "soak" and options.whole]
         chosen += [job._replace(command=job.program, settings="") for job in runs[:1]]
-        for job in (job for job in jobs if job.tier in options.tiers.split() and job not in runs):
-            if job.is_suite and job.tier == "test":
-                matching = fnmatch.filter(suites, job.program)
-                suites.update({path: suites[path]._replace(seconds=job.seconds / len(matching)) for path in matching})
-            else:
+        for job in jobs:
+            if job.is_suite and job.tier in ("test", "breadth"):
+                sources = glob.glob(f"{os.path.relpath(job.program, options.build)}.c")
+                for suite in (f"{options.build}/{source[:-2]}" for source in sources):
+                    suites[suite] = job._replace(command=suite, seconds=job.seconds / len(sources))
+            elif job.tier in tiers and job not in runs:
                 chosen.append(job)
-    jobs = [*suites.values(), *(part for job in chosen for part in parts_of(job, env, tally))]
+    jobs = [*(job for job in suites.values() if job.tier in tiers), *(part for job in chosen for part in parts_of(job, env, tally))]
     return sorted((job for job in jobs if re.search(options.only, job.command)), key=lambda job: -job.seconds)
 
 
@@ -283,17 +287,30 @@ def expected_s(jobs):
     return queues.pop("alone", 0) + max(queues.values(), default=0)
 
 
+@contextlib.contextmanager
+def port_block():
+    """A range of ports that no other job uses, of any run on this machine. Holding its first port reserves it."""
+    while True:
+        for first in PORT_BLOCKS:
+            with socket.socket() as reservation:
+                try:
+                    reservation.bind(("127.0.0.1", first))
+                except OSError as problem:
+                    if problem.errno != errno.EADDRINUSE:
+                        raise
+                    continue
+                yield f"{first + 1}-{first + PORTS_EACH - 1}"
+                return
+        time.sleep(1)
+
+
 def run_side_by_side(jobs, one):
     """Calls one(job, more environment) for each job, in the order that the top of this file describes."""
     alone = [job for job in jobs if "alone" in job.flags]
-    ports = queue.SimpleQueue()
-    for first in range(FIRST_PORT, FIRST_PORT + INDEPENDENT_AT_ONCE * PORTS_EACH, PORTS_EACH):
-        ports.put(f"{first}-{first + PORTS_EACH - 1}")
 
     def with_ports(job):
-        own = ports.get()
-        one(job, {"CLUSTER_PORTS": own})
-        ports.put(own)
+        with port_block() as ports:
+            one(job, {"CLUSTER_PORTS": ports})
 
     with ThreadPoolExecutor(CORES) as suites, ThreadPoolExecutor(INDEPENDENT_AT_ONCE) as independent, \
             ThreadPoolExecutor(1) as serial:
@@ -310,6 +327,7 @@ def parse_arguments():
     parser.add_argument("paths", nargs="*", help="suites, and files named jobs (see jobs.py)")
     parser.add_argument("--build", default="build")
     parser.add_argument("--tiers", default="test", help="the tiers whose jobs run, separated by spaces")
+    parser.add_argument("--skip", default="", help="the folders whose scripts are left out, separated by spaces")
     parser.add_argument("--whole", action="store_true", help="run each folder's script `run` once, without arguments")
     parser.add_argument("--only", default="", help="a pattern that the commands of the jobs must match")
     parser.add_argument("--minutes", type=float, help="the time budget of a soak (see soak.py)")
@@ -357,9 +375,11 @@ def main():
     if os.environ.get("CAIRN_RESULT"):  # a script of another run has started this one
         with open(os.environ["CAIRN_RESULT"], "w", encoding="utf-8") as file:
             print(tally.passed + tally.failed + tally.skipped, tally.passed, tally.failed, tally.skipped, file=file)
-    if len(options.tiers.split()) > 1:
+    if len(options.tiers.split()) > 1 and "test" not in options.tiers.split():
         print("seconds by part:", ", ".join(f"{tier} {seconds:.0f}" for tier, seconds in tally.seconds.most_common()))
-    if tally.left and options.tiers == "test":
+    if options.tiers.split() == ["test"]:
+        print("`make check PART=breadth` runs more simulations, clusters and clients, and checks the pages.")
+    if tally.left and "test" in options.tiers.split():
         print(f"{tally.left} more tests of real nodes belong to longer runs: `make check` and `make soak`.")
     if tally.passed + tally.failed + tally.skipped == 0:
         print("no test was found")

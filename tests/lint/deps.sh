@@ -1,10 +1,11 @@
 #!/bin/sh
 # Finds, installs and describes what Cairn is built with. POSIX sh: it must run where nothing is.
 #
-#   deps.sh install FILE...   installs what is missing with the machine's package manager
+#   deps.sh install FILE...   installs what is missing with the machine's package manager, or see deps_cache.sh
 #   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
 #   deps.sh packages MANAGER FILE...   prints the packages under the names of apt-get, dnf, pacman or brew
 #   deps.sh pkg-config ARGUMENT...     pkg-config, with the directories that the build searches
+#   deps.sh path              prints $PATH, with the programs of the user's cache
 #   deps.sh doctor FILE...    says what is there and how fast the machine is
 #
 # A line of a deps file: what to look for, then the Debian packages that provide it.
@@ -26,13 +27,23 @@ LLHTTP=/usr/local/lib/cairn/llhttp                           # see build_llhttp
 [ -d $LLHTTP ] || [ "$(id -u)" -eq 0 ] || LLHTTP=${HOME:-}/.local/lib/cairn/llhttp
 LLHTTP=${CAIRN_LLHTTP_DIR:-$LLHTTP}
 
+# Without sudo, dnf and pacman can install nothing for an ordinary user.
 manager() {
-    for name in apt-get dnf pacman brew; do
+    for name in apt-get $([ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null || echo brew) dnf pacman brew; do
         if command -v $name >/dev/null 2>&1; then echo $name; return; fi
     done
 }
 
 search() { export PKG_CONFIG_PATH="${PKG_CONFIG_PATH:+$PKG_CONFIG_PATH:}$1"; }
+
+CACHE_CFLAGS='' CACHE_LIBS='' ROOT=''
+# shellcheck source=tests/lint/deps_cache.sh
+if [ "$(id -u)" -ne 0 ] && [ "$(manager)" = apt-get ]; then . "$(dirname "$0")/deps_cache.sh"; fi
+if [ "$command" = path ]; then
+    case :$PATH: in *":$ROOT/programs:"*) echo "$PATH" ;; *) echo "${ROOT:+$ROOT/programs:}$PATH" ;; esac
+    exit
+fi
+[ ! -d "$ROOT" ] || use_cache
 
 # Apple's compiler does not search Homebrew's prefix, and keg-only packages are not even linked into it.
 BREW_CFLAGS='' BREW_PATH=''
@@ -51,15 +62,16 @@ present() {
     case $1 in
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
-    header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
+    header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" $CACHE_CFLAGS -E - ;; # used on Linux only
     tool:libfuzzer) echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer,address -x c - -o /dev/null ;;
     tool:postgres) command -v postgres || ls /usr/lib/postgresql/*/bin/postgres ;;
     unpack:*) PATH=$UNPACKED:$PATH "${1#unpack:}" --version ;; # Debian has a pgbench that only looks for the real one
+    tool:psql) psql --version ;; # likewise
     tool:*) command -v "${1#tool:}" ;;
-    header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" $BREW_CFLAGS -E - ;;
+    header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" $BREW_CFLAGS $CACHE_CFLAGS -E - ;;
     library:*) present "header:${1#library:}.h" || present "header:lib${1#library:}.h" ;;
-    file:*) [ -e "${1#file:}" ] ;;
-    python:*) { [ -x /usr/bin/python3 ] && /usr/bin/python3 -c "import ${1#python:}"; } || python3 -c "import ${1#python:}" ;;
+    file:*) [ -e "${1#file:}" ] || [ -e "$ROOT${1#file:}" ] ;;
+    python:*) /usr/bin/python3 -c "import ${1#python:}" || python3 -c "import ${1#python:}" || cairn-python3 -c "import ${1#python:}" ;;
     node:*) NODE_PATH=/usr/share/nodejs node -e "require('${1#node:}')" || { command -v node && command -v npm; } ;;
     theme:*) [ -d "/usr/share/mkdocs/themes/${1#theme:}" ] || python3 -c "import ${1#theme:}" ;;
     *'>='*) pkg-config --atleast-version="${1#*>=}" "${1%>=*}" ;;
@@ -249,24 +261,51 @@ quietly() {
     [ -z "$said" ] || echo "$said" >&2
 }
 
+# Ends with the command that installs what the lines of $wanted name.
+ask_administrator() {
+    packages=$(echo "$wanted" | installable | packages_for "$(manager)")
+    case $(manager) in
+    apt-get) how='apt-get update && apt-get install --no-install-recommends' ;;
+    dnf) how='dnf install' ;;
+    pacman) how='pacman -Syu --needed' ;;
+    *) echo "make deps: there is no known package manager; please install: $packages" >&2; exit 1 ;;
+    esac
+    printf 'make deps: this needs root. Ask an administrator to run:\n\n    %s\n\n' "$how ${packages% }" >&2
+    exit 1
+}
+
+# Asks for a password at most once. Where the cache will do, it asks only the members of an administrators' group,
+# and not again once the cache is in use.
+may_sudo() {
+    command -v sudo >/dev/null || return 1
+    if [ -n "$ROOT" ] && fits_cache; then
+        [ ! -d "$ROOT" ] || return 1
+        id -Gn | grep -Eq '(^| )(sudo|admin|wheel)( |$)' || { sudo -n true 2>/dev/null; return; }
+    fi
+    sudo true
+}
+
+update_lists() {
+    $sudo apt-get update -qq || echo "make deps: apt-get update failed, trying with the lists that are here" >&2
+    echo "$wanted" | refuse_old_versions # a new machine had no package lists until now
+}
+
 # Installs what the lines of $wanted name.
 install_packages() {
     manager=$(manager)
     echo "$wanted" | refuse_old_versions
+    [ -n "$manager" ] || ask_administrator
     packages=$(echo "$wanted" | installable | packages_for "$manager")
-    sudo=
-    [ "$(id -u)" -eq 0 ] || [ "$manager" = brew ] || sudo=sudo
-    if [ -z "$manager" ] || { [ -n "$sudo" ] && ! command -v sudo >/dev/null 2>&1; }; then
-        echo "make deps: cannot install here; please install: ${packages:-the development files of llhttp}" >&2
-        exit 1
-    fi
     echo "installing $packages..."
+    sudo=
+    if [ "$(id -u)" -ne 0 ] && [ "$manager" != brew ]; then
+        if may_sudo; then sudo=sudo; elif [ -n "$ROOT" ] && fits_cache; then fill_cache; return; else ask_administrator; fi
+    fi
     # shellcheck disable=SC2086
     # Whether it worked is seen below, by looking again.
     case $manager in
     apt-get)
-        $sudo apt-get update -qq || echo "make deps: apt-get update failed, trying with the lists that are here" >&2
-        echo "$wanted" | refuse_old_versions # a new machine had no package lists until now
+        update_lists
         echo "$wanted" | quietly apt_install ;;
     dnf) quietly install_each $sudo dnf install -y -q ;;
     pacman) quietly install_each $sudo pacman -S --needed --noconfirm ;;
@@ -284,19 +323,29 @@ install() {
     [ "$still" = "$(echo "$still" | installable)" ] || { echo "compiling llhttp into $LLHTTP" && quietly build_llhttp; }
     still=$(missing "$@")
     echo "$still" | refuse_old_versions
+    [ -z "$still" ] || [ ! -d "$ROOT" ] || { wanted=$still && ask_administrator; }
     [ -z "$still" ] || { printf 'make deps: still missing after the installation:\n%s\n' "$still" >&2; exit 1; }
+}
+
+# Whether one of the packages of a deps file is in the user's cache.
+is_cached() {
+    [ -d "$ROOT" ] || return 1
+    for package in $(lines "$1" | packages_for apt-get); do [ ! -e "$ROOT/packages/$package" ] || return 0; done
+    return 1
 }
 
 # pkg-config's -I becomes -isystem: our warnings are for our code.
 variables() {
     echo "# Written by tests/lint/deps.sh from the deps files."
+    echo "INSTALLED_DEPS := $*"
     for file in "$@"; do
         key=$(basename "$(dirname "$file")")
         names=$(lines "$file" | awk '$1 !~ /:/ { sub(/>=.*/, "", $1); print $1 }')
         lines "$file" | sed -n "s/^library:\([^ ]*\).*/PKG_LIBS.$key += -l\1/p"
+        ! is_cached "$file" || printf '%s\n' "PKG_CFLAGS.$key += $CACHE_CFLAGS" "PKG_LIBS.$key += $CACHE_LIBS"
         [ -n "$names" ] || continue
         # shellcheck disable=SC2086
-        echo "PKG_CFLAGS.$key := $(pkg-config --cflags $names | sed 's/-I/-isystem /g')"
+        echo "PKG_CFLAGS.$key += $(pkg-config --cflags $names | sed 's/-I/-isystem /g')"
         # shellcheck disable=SC2086
         echo "PKG_LIBS.$key += $(pkg-config --libs $names)"
     done
@@ -309,11 +358,12 @@ variables() {
         echo "PKG_LIBS.12-values += -liconv"
     fi
     ! lines "$@" | grep -q '^rocksdb' || rocksdb_variables
-    echo "ROCKSDB_STATIC := $(static_rocksdb)"
+    [ ! -d "$ROOT" ] || cache_variables
     echo "QUICK_LINKER := $(quick_linker)"
 }
 
 rocksdb_variables() {
+    echo "ROCKSDB_STATIC := $(static_rocksdb)"
     # The library's headers give their version only to C++.
     [ "$(pkg-config --modversion rocksdb)" != 8.10.0 ] || echo "PKG_CFLAGS.02-engines += -DROCKSDB_8_10_0"
     # A library that was built with jemalloc crashes in a program whose malloc is another: it would get operator new from
@@ -343,7 +393,7 @@ static_rocksdb() {
     program=$(mktemp)
     # shellcheck disable=SC2086
     if echo 'int rocksdb_open(void); int main(void) { return rocksdb_open(); }' |
-        "$CC" -x c - -x none -o "$program" -pthread $libs -lm -ldl >/dev/null 2>&1; then echo "$libs"; fi
+        "$CC" -x c - -x none -o "$program" -pthread $CACHE_LIBS $libs -lm -ldl >/dev/null 2>&1; then echo "$libs"; fi
     rm -f "$program"
 }
 
@@ -359,7 +409,7 @@ doctor() {
         printf '  %-22s %s\n' "$thing" "$found"
     done
     echo "Machine"
-    printf '  %-22s %s\n' system "$(uname -sr)" cores "$(getconf _NPROCESSORS_ONLN)"
+    printf '  %-22s %s\n' system "$(uname -sr)" cores "$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)"
     python3 - <<'PY' || printf '  %-22s %s\n' fdatasync "not measured (no python3)"
 import os, tempfile, time
 sync = getattr(os, "fdatasync", os.fsync)
@@ -378,5 +428,5 @@ make) variables "$@" ;;
 packages) manager=$1; shift; lines "$@" | packages_for "$manager"; echo ;;
 pkg-config) pkg-config "$@" ;;
 doctor) doctor "$@" ;;
-*) echo "deps.sh: install, make, packages, pkg-config or doctor" >&2; exit 2 ;;
+*) echo "deps.sh: install, make, packages, pkg-config, path or doctor" >&2; exit 2 ;;
 esac

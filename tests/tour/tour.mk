@@ -4,6 +4,6 @@ TOUR_BINS := $(filter $(foreach n,01 03 04 05 08 09 10 11 12 13 14 15,$(B)/$(n)-
 
 ## learn | make tour | run the chapters' nodes through one story and show what each can do or survive (CH=04: one of them)
 .PHONY: tour
+TOOLS.tour := tests/tour/deps
 tour: $(TOUR_BINS)
-	@$(INSTALL_DEPS) tests/tour/deps
 	@BUILD=$(B) tests/tour/tour.py $(CH)

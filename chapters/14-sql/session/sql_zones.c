@@ -9,7 +9,9 @@
 
 #include "mem.h"
 
+#ifndef ZONES_DIRECTORY
 #define ZONES_DIRECTORY "/usr/share/zoneinfo"
+#endif
 
 struct sql_zones {
     struct time_zones known;

@@ -13,7 +13,7 @@ build/openssl/found: build/openssl/wanted $(QUIC_DIR)/find-openssl
 COMPILE.$(QUIC_DIR) := $(subst $(BASE),-Ibuild/openssl/include $(BASE),$(COMPILE.chapters/17-operations))
 $(QUIC_OBJ): $(B)/obj/%.o: %.c $(B)/obj/chapters/17-operations/.flags build/openssl/found | headers
 	$(call say,CC    $<)
-	$(Q)mkdir -p $(@D) && $(COMPILE.$(QUIC_DIR)) -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(COMPILE.$(QUIC_DIR)) $(TO_OBJECT)
 
 WITH_QUIC := $(filter-out %/quic_absent.o,$(LINKED.cairnd)) $(QUIC_OBJ)
 QUIC_LIBS := -Lbuild/openssl/lib -Xlinker -rpath -Xlinker $(CURDIR)/build/openssl/lib $(OWN_LIBS.cairnd)
@@ -33,6 +33,6 @@ $(B)/quic/cairn: $(B)/cairn
 
 ## bench | make bench-quic | TCP and QUIC under packet loss, during snapshots; four minutes (ARGS=--publish)
 .PHONY: bench-quic
+TOOLS.bench-quic := tests/quic/soak-deps
 bench-quic: quic-programs
-	@$(INSTALL_DEPS) tests/quic/soak-deps
 	@BUILD=$(B)/quic tests/python -u final/bench/quic.py $(ARGS)
