@@ -115,7 +115,7 @@ def can_check():
 
 def tell_editors():
     """Has make write down how every file is compiled, and the headers that are generated."""
-    if subprocess.run([MAKE, "-s", "headers"], stdout=sys.stderr, env=plain_environment(), check=False).returncode != 0:
+    if subprocess.run([MAKE, "-s", "headers"], stdout=sys.__stderr__, env=plain_environment(), check=False).returncode != 0:
         print("what the build needs is missing (make deps); editors know how your files are compiled after make grade")
 
 
