@@ -240,8 +240,10 @@ def a_node_tells_load_balancers_whether_it_serves_and_monitors_what_it_did():
         processes.until("both ranges and the clock have leaders", lambda: sum(metric(n, "cairn_raft_groups_led") for n in cluster.nodes) == 3)
         cluster[1].kill()
         cluster[2].kill()
-        processes.until("the last one says that it is alone", lambda: page(cluster[3], "/health")[0] == 503)
-        within(page(cluster[3], "/health")[1], "the nodes that hold the system range do not answer")
+        # It may notice first that the timestamp oracle cannot commit.
+        processes.until("the last one says that it is alone",
+                        lambda: "the nodes that hold the system range do not answer" in page(cluster[3], "/health")[1])
+        equal(503, page(cluster[3], "/health")[0])
         equal(0.0, metric(cluster[3], "cairn_healthy"))
         equal(["down", "down"], [row["state"] for row in cluster.status().values()][:2])
 
