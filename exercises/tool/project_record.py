@@ -93,7 +93,7 @@ def build_replay(program: Path) -> Path:
     own = compile_files(files_in(folder, "*.c"), flags, is_checked=False)
     probed = compile_files([Path(name) for name in PROBED], ["-iquote", SIMULATOR, "-w", "-DCAIRN_PROBES"],
                            is_checked=False)
-    replaced = tuple(f"/obj/{name[:-2]}.o" for name in PROBED)
+    replaced = tuple(f"/{name[:-2]}.o" for name in PROBED)
     support = [word for word in remembered("project/grader") if not word.endswith(replaced)]
     return link(folder, own, probed + support, program.with_name("replay"))
 
