@@ -409,7 +409,7 @@ doctor() {
         printf '  %-22s %s\n' "$thing" "$found"
     done
     echo "Machine"
-    printf '  %-22s %s\n' system "$(uname -sr)" cores "$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)"
+    printf '  %-22s %s\n' system "$(uname -sr)" cores "$(getconf _NPROCESSORS_ONLN)"
     python3 - <<'PY' || printf '  %-22s %s\n' fdatasync "not measured (no python3)"
 import os, tempfile, time
 sync = getattr(os, "fdatasync", os.fsync)
