@@ -26,9 +26,9 @@ FUZZED.network_rules  := chapters/17-operations/regions/network_rules.c
 MAX_LEN.network_rules := 256
 FUZZED.plpgsql        := $(patsubst %,chapters/18-functions/%.c,plpgsql/pl_parser* plpgsql/pl_conditions routines/routine_grammar)
 # The bodies in the SQL tests, and some of their statements within a body.
-SEEDS.plpgsql          = cd $$corpus; scripts=$(CURDIR)/tests/sql/scripts/functions; \
-                         awk 'BEGIN { RS = "\\$$\\$$" } NR % 2 == 0 { print >("body" NR); close("body" NR) }' $$scripts/functions.sql; \
-                         grep -hE '^(create|alter|drop) (trigger|function).*;$$' $$scripts/functions.sql $$scripts/triggers.sql | \
+SEEDS.plpgsql          = cd $$corpus; scripts="$(CURDIR)"/tests/sql/scripts/functions; \
+                         awk 'BEGIN { RS = "\\$$\\$$" } NR % 2 == 0 { print >("body" NR); close("body" NR) }' "$$scripts"/functions.sql; \
+                         grep -hE '^(create|alter|drop) (trigger|function).*;$$' "$$scripts"/functions.sql "$$scripts"/triggers.sql | \
                          awk '{ print "begin " $$0 " end" >("ddl" NR); close("ddl" NR) }'
 FUZZED.search         := chapters/19-search/text/*.c chapters/12-values/types/sql_ts*.c chapters/12-values/types/sql_format_search.c
 MAX_LEN.search        := 200
