@@ -99,7 +99,7 @@ def statements_that_wait_during_the_activation_follow_their_rows():
                      "b: BEGIN; SELECT 1; UPDATE job SET n = 1 WHERE state = 'stale' RETURNING id -> waits",
                      "c: BEGIN; SELECT 1; SELECT id FROM t WHERE v = 'a' FOR UPDATE -> waits"):
             sessions.step(line)
-        within(cairn(cluster, "cluster", "upgrade"), "node 1 is prepared", "is at feature level 6")
+        within(cairn(cluster, "cluster", "upgrade"), "node 1 is prepared", "is at feature level 7")
         for line in ("a: UPDATE t SET id = 8 WHERE id = 1; COMMIT", "b -> 9", "c -> 8", "b: COMMIT", "c: COMMIT"):
             sessions.step(line)
         sessions.play("now there is a marker", wait_without_a_restart("id = 9", "40001"))
@@ -132,7 +132,7 @@ def feeds_backups_and_checks_do_not_see_markers():
                 equal("UPDATE 2", sql.query("UPDATE t SET id = id + 10").tag)
             cairn(target, "check")
     with Cluster(nodes=1, flags=["--max-feature-level=1"]) as target:
-        within(cairn(target, "restore", f"--from={backups}", status=1), "feature level 6")
+        within(cairn(target, "restore", f"--from={backups}", status=1), "feature level 7")
 
 
 @test
