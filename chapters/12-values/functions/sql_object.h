@@ -30,6 +30,8 @@ enum sql_question {
     SQL_ASK_VISIBLE,     /* an OID: does its relation's name find it without a schema? */
     SQL_ASK_COLUMN,      /* an OID, and a column's name or number: the name */
     SQL_ASK_IS_SEQUENCE, /* the OID of a relation */
+    SQL_ASK_IS_TABLE,    /* the same */
+    SQL_ASK_ROW_COUNT,   /* the same: the estimate of the last ANALYZE, or 0 */
     SQL_ASK_INDEX,       /* an OID [, a column's number; 0: all]: CREATE INDEX ... */
     SQL_ASK_CONSTRAINT,  /* an OID: PRIMARY KEY (id) */
     SQL_ASK_VIEW,        /* an OID: SELECT ... */

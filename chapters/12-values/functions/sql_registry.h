@@ -38,7 +38,7 @@
         .scalar = (function), .not_strict = true                                                   \
     }
 
-/* A row that needs feature level 1 to 5. `types`: of the arguments, in parentheses. Designated
+/* A row that needs a feature level. `types`: of the arguments, in parentheses. Designated
  * initializers follow. */
 #define LEVEL_1_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 1, ROW_ARGS types, __VA_ARGS__ }
@@ -50,6 +50,8 @@
     { .name = (spelled), .result = (to), .level = 4, ROW_ARGS types, __VA_ARGS__ }
 #define LEVEL_5_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 5, ROW_ARGS types, __VA_ARGS__ }
+#define LEVEL_7_ROW(spelled, to, types, ...)                                                       \
+    { .name = (spelled), .result = (to), .level = 7, ROW_ARGS types, __VA_ARGS__ }
 #define TEMPLATE_ROW(spelled, to, function, stability, type, needs)                                \
     {                                                                                              \
         .name = (spelled), .result = (to), ROW_ARGS(type, SQL_TEXT), .volatility = (stability),    \

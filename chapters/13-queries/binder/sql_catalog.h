@@ -29,11 +29,12 @@ struct sql_column_statistics;
 /* Of a column, an index or a constraint (rule 6). */
 enum sql_schema_state { SQL_PUBLIC, SQL_WRITE_ONLY };
 
-/* What ALTER COLUMN tells PostgreSQL's planner. It is kept for dumps and has no effect. */
+/* Options for PostgreSQL's planner and pages. They are kept for dumps and have no effect. */
 struct sql_column_options {
     const char *const *items; /* "n_distinct=-0.1" */
     uint32_t count;
     bool has_statistics_target;
+    char storage; /* the letter in pg_attribute.attstorage; 0: that of the type */
     uint32_t statistics_target;
 };
 

@@ -44,6 +44,9 @@ enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *er
  * and fails with 23502 or 23514 if it violates a constraint. Does nothing if `domain` is 0. */
 enum status sql_build_domain(struct sql_build *build, uint32_t domain, struct sql_expr **value,
                              struct sql_error *error) MUST_CHECK;
+/* The same for the elements of an array. The result is still an array of the base type. */
+enum status sql_build_domain_array(struct sql_build *build, uint32_t domain,
+                                   struct sql_expr **value, struct sql_error *error) MUST_CHECK;
 /* The same value outside its domain, if it has one. */
 struct sql_expr *sql_build_base_value(struct sql_build *build, struct sql_expr *value);
 

@@ -29,8 +29,8 @@ enum ast_global_action {
 /* CREATE, ALTER or DROP of a database or a role; DROP OWNED and REASSIGN OWNED. */
 struct ast_global {
     enum ast_global_action action;
-    const char *tag; /* "CREATE ROLE" */
-    const char *name;
+    const char *tag;          /* "CREATE ROLE" */
+    const char *name;         /* NULL in ALTER ROLE ALL */
     struct ast_names dropped; /* DROP ROLE */
     struct ast_names owners;  /* OWNED BY */
     bool if_exists;

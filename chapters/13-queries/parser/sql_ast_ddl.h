@@ -193,6 +193,7 @@ enum ast_alter_kind {
     AST_VALIDATE_CONSTRAINT, /* name */
     AST_ALTER_CONSTRAINT,    /* name, deferrable, deferred */
     AST_SET_STATISTICS,      /* name, statistics_target */
+    AST_SET_STORAGE,         /* name, storage */
     AST_SET_COLUMN_OPTIONS,  /* name, parameters; RESET too */
     AST_SET_INDEX_OPTIONS,   /* parameters; RESET too */
     AST_SET_IDENTITY,        /* name, column: its identity, and any new generation */
@@ -210,6 +211,7 @@ struct ast_alter_action {
     struct ast_create_table *add; /* a table of this column or constraint alone */
     bool deferrable, deferred;
     int32_t statistics_target;
+    const char *storage;
     struct ast_parameters parameters;
     struct ast_table_options options;
 };

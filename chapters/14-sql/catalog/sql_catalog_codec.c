@@ -59,6 +59,7 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     wire->n_options = column->options.count;
     wire->options = (char **)(uintptr_t)column->options.items;
     wire->has_statistics_target = column->options.has_statistics_target;
+    wire->storage = (uint8_t)column->options.storage;
     wire->statistics_target = column->options.statistics_target;
     wire->has_missing = column->missing != NULL;
     if (column->missing != NULL) {
@@ -310,7 +311,8 @@ static const char **copy_texts(char *const *texts, size_t count, struct arena *a
 static struct sql_column_options copy_options(const ColumnDescriptor *wire, struct arena *arena) {
     const char **items = copy_texts(wire->options, wire->n_options, arena);
     return (struct sql_column_options){items, (uint32_t)wire->n_options,
-                                       wire->has_statistics_target, wire->statistics_target};
+                                       wire->has_statistics_target, (char)wire->storage,
+                                       wire->statistics_target};
 }
 
 static bool copy_columns(const TableDescriptor *wire, struct arena *arena,

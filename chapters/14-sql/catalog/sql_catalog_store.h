@@ -248,6 +248,9 @@ enum status sql_catalog_forget_dropped(struct txn *txn, struct sql_catalog_name 
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
+/* A node removes the temporary objects of an ended session at any time, which must fail no client.
+ * So a listing of a database, or of its schemas, includes them but does not validate them. */
+
 /* All names of the view's database in order of schema and name, into the arena. */
 struct sql_catalog_listed {
     const char *schema, *name;
@@ -275,7 +278,7 @@ enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *ar
 enum status sql_catalog_read_schema(struct sql_catalog_view *view, const char *schema,
                                     struct arena *arena, struct sql_catalog_tables *out,
                                     struct sql_error *error) MUST_CHECK;
-/* The same for all databases. */
+/* The same for all databases. It validates temporary objects too. */
 enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
                                      struct sql_catalog_tables *out,
                                      struct sql_error *error) MUST_CHECK;
@@ -287,7 +290,12 @@ struct sql_catalog_ids {
 enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_catalog_ids ids,
                                   struct arena *arena, struct sql_catalog_tables *out,
                                   struct sql_error *error) MUST_CHECK;
-/* As sql_catalog_read_name, but validated at the commit only if the isolation level requires it. */
+/* The same as part of a listing: temporary objects are not validated. */
+enum status sql_catalog_read_listed(struct sql_catalog_view *view, struct sql_catalog_ids ids,
+                                    struct arena *arena, struct sql_catalog_tables *out,
+                                    struct sql_error *error) MUST_CHECK;
+/* As sql_catalog_read_name, but validated only if the isolation level requires it and the object
+ * is permanent. */
 enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
                                 struct sql_catalog_name *out, struct sql_error *error) MUST_CHECK;
 /* The copies of descriptors that hold statistics, by id, into the arena. The commit does not

@@ -85,6 +85,7 @@ enum status alter_set_identity(struct alter *alter) MUST_CHECK;
 enum status alter_drop_identity(struct alter *alter) MUST_CHECK;
 enum status alter_drop_expression(struct alter *alter) MUST_CHECK;
 enum status alter_set_statistics(struct alter *alter) MUST_CHECK;
+enum status alter_set_storage(struct alter *alter) MUST_CHECK;
 enum status alter_cluster(struct alter *alter) MUST_CHECK;
 enum status alter_validate_constraint(struct alter *alter) MUST_CHECK;
 enum status alter_constraint_timing(struct alter *alter) MUST_CHECK;

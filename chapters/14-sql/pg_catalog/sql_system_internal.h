@@ -76,6 +76,10 @@ struct system_lookup {
     bool names_arrays; /* it is for pg_type, where an array type's name depends on other types */
 };
 
+/* The estimate of the last ANALYZE; 0 if there is none, or if `relation` is NULL or has no rows. */
+enum status system_row_count(struct sql_system *system, const struct system_relation *relation,
+                             int64_t *out, struct sql_error *error) MUST_CHECK;
+
 /* The value of `loose` in the catalog view while a system table or function reads it. As in
  * PostgreSQL, such reads cause no serialization failure. Those of a read-only transaction are
  * validated if its snapshot moves, so that a dump never mixes two schemas. */

@@ -21,6 +21,7 @@ struct sql_portal {
     /* Then all rows may be in `run`. */
     bool keeps_all;
     int64_t at;      /* the row that it stands on; 0: before the first */
+    bool at_end;     /* without keeps_all: it stands after the last row, which is number `at` */
     bool hold, held; /* it outlives its transaction; it has */
     char tag[SQL_TAG_MAX];
     bool describes; /* sql_portal_defer_description */

@@ -136,10 +136,11 @@ struct pl_program {
     const struct pl_variable **variables; /* by slot */
     const struct pl_query **queries;      /* by number */
     uint32_t slot_count, query_count;
-    uint32_t *output_slots;  /* in PL/pgSQL, of routine->outputs */
-    struct sql_enum *enums;  /* routine->enums */
-    bool self_contained;     /* as in RoutineDescriptor */
-    bool has_unicode_string; /* as in ast_script */
+    uint32_t *output_slots;   /* in PL/pgSQL, of routine->outputs */
+    struct sql_enum *enums;   /* routine->enums */
+    bool self_contained;      /* as in RoutineDescriptor */
+    bool has_unicode_string;  /* as in ast_script */
+    bool has_result_variable; /* the body uses $0 */
 };
 
 /* Parses routine->body; the program borrows `routine`. One with ID 0 is a DO block if it returns
