@@ -39,6 +39,7 @@ struct bound_column {
     uint32_t column_id;           /* 0: an expression */
     enum sql_collation collation; /* NONE: that of the type */
     uint32_t domain;              /* its OID; 0: none */
+    bool is_record;               /* the text of a row, in the statement's final select list */
 };
 
 /* Queries whose rows are taken together. */

@@ -15,7 +15,12 @@ enum { SQL_RECORD_OID = 2249, SQL_VOID_OID = 2278, SQL_TRIGGER_OID = 2279 };
 enum sql_parameter_mode { SQL_MODE_IN, SQL_MODE_OUT, SQL_MODE_INOUT, SQL_MODE_TABLE };
 
 /* The bits are stored. They are those of pg_trigger.tgtype. */
-enum sql_row_event { SQL_ON_INSERT = 1 << 2, SQL_ON_DELETE = 1 << 3, SQL_ON_UPDATE = 1 << 4 };
+enum sql_row_event {
+    SQL_ON_INSERT = 1 << 2,
+    SQL_ON_DELETE = 1 << 3,
+    SQL_ON_UPDATE = 1 << 4,
+    SQL_ON_TRUNCATE = 1 << 5
+};
 
 /* Runs a stored function. A call has one more argument than the function: a constant with the
  * packed RoutineDescriptor. This is set for the whole process, because index expressions are

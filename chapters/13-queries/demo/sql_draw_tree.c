@@ -59,6 +59,7 @@ static const char *const expr_names[] = {
     [AST_GREATEST] = "greatest",
     [AST_LEAST] = "least",
     [AST_ROW] = "row",
+    [AST_FIELD] = "field",
     [AST_ARRAY] = "array",
     [AST_SUBSCRIPT] = "subscript",
     [AST_SUBQUERY] = "value of",

@@ -71,7 +71,12 @@ enum ast_grant_target {
 };
 
 /* Which of the words ROUTINE, FUNCTION and PROCEDURE a statement has. */
-enum ast_routine_class { AST_ANY_ROUTINE, AST_ONLY_FUNCTION, AST_ONLY_PROCEDURE };
+enum ast_routine_class {
+    AST_ANY_ROUTINE,
+    AST_ONLY_FUNCTION,
+    AST_ONLY_PROCEDURE,
+    AST_ONLY_AGGREGATE
+};
 
 static inline bool ast_class_includes(enum ast_routine_class written, bool is_procedure) {
     return written != (is_procedure ? AST_ONLY_FUNCTION : AST_ONLY_PROCEDURE);

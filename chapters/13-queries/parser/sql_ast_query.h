@@ -43,7 +43,7 @@ enum ast_expr_kind {
     AST_GREATEST,      /* args */
     AST_LEAST,         /* args */
     AST_CAST,          /* args[0], type; all three spellings */
-    AST_ROW,           /* args, 2 or more: (a, b); only to be compared */
+    AST_ROW,           /* args: (a, b) or ROW(a) */
     AST_ARRAY,         /* args: the elements; perhaps arrays themselves */
     /* args[0][args[1]:args[2]][...]; one node twice: no slice; DEFAULT: left out; name: of a field,
      * else NULL */
@@ -55,6 +55,7 @@ enum ast_expr_kind {
     AST_ANY,        /* args[0] op ANY (query); IN is = ANY; negated: NOT IN */
     AST_ALL,        /* args[0] op ALL (query) */
     AST_CALL,       /* name (schema), args, star, distinct, filter, over */
+    AST_FIELD,      /* (args[0]).name; star: (args[0]).* */
     AST_GROUPING,   /* grouping(args) */
     /* Only in GROUP BY, with args. There, an AST_ROW is a set of keys, and may be empty. */
     AST_ROLLUP,

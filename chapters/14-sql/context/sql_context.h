@@ -35,6 +35,7 @@ struct sql_statement_frame {
     struct sql_copy *copy;                   /* NULL unless it is a COPY */
     struct sql_references *references;       /* to be settled when it ends */
     const struct sql_load *load;             /* of the rows that it is inserting; or NULL */
+    struct sql_trigger_log *trigger_log;     /* sql_triggers.h; NULL unless it writes rows */
     bool runs_inner;                         /* a statement of sql_inner.h */
     bool keeps_reads;                        /* what is read now must be true at the commit */
     bool loose_reads; /* it need not be, whatever the isolation level; this wins */

@@ -22,6 +22,7 @@ struct sql_result_column {
     uint32_t column_id;           /* 0: an expression */
     enum sql_collation collation; /* for CREATE TABLE AS and CREATE VIEW */
     uint32_t domain;              /* its OID, or 0; clients see only the base type */
+    bool is_record;               /* the text of a row; clients see the type record */
 };
 
 /* How a session speaks to its client. All run on the session's coroutine; a status other than OK

@@ -1,9 +1,16 @@
-/* sql_triggers.h - how INSERT, UPDATE and DELETE call the plug-in that runs row triggers. */
+/* sql_triggers.h - how statements that write call the plug-in that runs triggers. */
 #ifndef CAIRN_SQL_TRIGGERS_H
 #define CAIRN_SQL_TRIGGERS_H
 
 #include "sql_dml.h"
 #include "sql_routine.h"
+
+/* A statement's writes share this with its foreign keys' actions, so that a statement trigger fires
+ * once for all of them. It outlives the queued AFTER triggers. */
+struct sql_trigger_log {
+    struct arena arena;
+    struct statement_event *events; /* the plug-in's; NULL at first */
+};
 
 /* One statement's write to one table. */
 struct sql_trigger_write {
@@ -18,7 +25,7 @@ struct sql_trigger_write {
 /* Has the statement already written this old row, so that it will skip it? */
 bool sql_trigger_row_is_written(struct sql_trigger_write *write, const struct sql_datum *row);
 
-/* Called only for tables that have triggers. `before` and `after` may suspend. */
+/* Called only for tables that have triggers. All but `end` may suspend. */
 struct sql_trigger_ops {
     /* Runs the BEFORE triggers for the selected `rows`, and unselects those that are to be skipped.
      * For INSERT and UPDATE these are the new rows, whose columns it may replace. Column c of the
@@ -31,6 +38,12 @@ struct sql_trigger_ops {
                          const struct sql_datum *new_row, struct sql_error *error);
     /* The write has ended, well or not: queues the AFTER triggers, and frees write->state. */
     void (*end)(struct sql_trigger_write *write);
+    /* Before the first row, even if there is none: runs the BEFORE STATEMENT triggers. */
+    enum status (*begin)(struct sql_trigger_write *write, enum sql_plan_kind kind,
+                         struct sql_error *error);
+    /* Runs the BEFORE or the AFTER TRUNCATE triggers. */
+    enum status (*truncate)(struct sql_context *context, const struct sql_table *table, bool before,
+                            struct sql_error *error);
 };
 
 #endif

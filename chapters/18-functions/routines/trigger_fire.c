@@ -369,4 +369,4 @@ static void end(struct sql_trigger_write *dml) {
         free_firing(firing);
 }
 
-const struct sql_trigger_ops trigger_ops = {before, after, end};
+const struct sql_trigger_ops trigger_ops = {.before = before, .after = after, .end = end};
