@@ -56,6 +56,14 @@ struct sql_rows_column {
     enum sql_type type;
 };
 
+/* The parameter that one written argument of a call is passed to. */
+struct sql_parameter {
+    enum sql_type type;
+    uint32_t domain;  /* its OID, if `type` is a domain's base type; otherwise 0 */
+    uint32_t place;   /* among the function's parameters, from 0 */
+    const char *name; /* NULL unless the call names it */
+};
+
 struct sql_function {
     const char *name; /* "lower", "+", "~~" */
     enum sql_type result;
@@ -77,6 +85,9 @@ struct sql_function {
     const char *schema;
     /* The same for a constant template as the second argument, given the type of the first. */
     uint8_t (*template_level)(enum sql_type type, struct slice text);
+    /* These are set only in a copy that belongs to one call. */
+    const struct sql_parameter *parameters; /* not NULL: arg_count of them, in place of `args` */
+    bool is_hidden; /* by a stored function, so it is printed with pg_catalog */
 };
 
 /* What resolution chose: cast each argument to arg_types[i] (implicitly), then call. */

@@ -102,6 +102,7 @@ struct sql_objects {
     /* Any descriptor, as find_enum. */
     enum status (*find_by_id)(void *context, uint64_t id, const struct sql_table **out,
                               struct sql_error *error);
+    const struct sql_overload_ops *overloads; /* NULL: the node has no stored functions */
 };
 
 /* 0A000 if `objects` is NULL. */

@@ -5,6 +5,7 @@
 #include "sql_datetime.h"
 #include "sql_index_method.h"
 #include "sql_lexer.h"
+#include "sql_overload.h"
 #include "sql_parser.h"
 #include "sql_parts.h"
 #include "sql_routine.h"

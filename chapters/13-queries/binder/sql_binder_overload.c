@@ -7,6 +7,7 @@
 #include "sql_ast_walk.h"
 #include "sql_binder_internal.h"
 #include "sql_datetime.h"
+#include "sql_overload.h"
 #include "sql_parser.h"
 #include "sql_parts.h"
 #include "sql_registry.h"

@@ -12,6 +12,9 @@
 #include "sql_datum.h"
 #include "sql_error.h"
 
+/* As a number of tokens: a function's name with its schema and mark, up to the parenthesis. */
+enum { SQL_FUNCTION_NAME_TOKENS = INT32_MAX };
+
 struct sql_expansion {
     int position;
     int tokens; /* of what it takes the place of: `t.*`, `t.a`, a string; 0: it goes before them */
@@ -49,6 +52,8 @@ struct sql_expansions {
     bool needs_keys;  /* it shows columns that follow from a primary key in its GROUP BY */
     bool is_stored;   /* the text is new, and goes into a descriptor */
     bool of_rule;     /* the text speaks of one table's row, and is kept with that table */
+    bool is_pinned;   /* the text has been written out already */
+    struct sql_shown_calls *shown; /* sql_overload.h; NULL: the text is not to be printed */
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,

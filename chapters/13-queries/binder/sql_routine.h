@@ -1,8 +1,8 @@
 /* sql_routine.h - what the binder knows of stored functions, which 18-functions defines and runs.
  *
- * A function is a descriptor of kind AST_FUNCTION, without rows. It is named "f()", so a schema has
- * one function of each name. A table holds copies of the functions that its triggers and
- * expressions use, because descriptors are decoded without the catalog. */
+ * A function is a descriptor of kind AST_FUNCTION, without rows. It is named "f()", and its
+ * overloads as sql_overload.h describes. A table holds copies of the functions that its triggers
+ * and expressions use, because descriptors are decoded without the catalog. */
 #ifndef CAIRN_SQL_ROUTINE_H
 #define CAIRN_SQL_ROUTINE_H
 
@@ -38,17 +38,7 @@ typedef enum sql_effects sql_prove_effects(const struct sql_objects *objects,
                                            const TriggerDescriptor *trigger);
 extern sql_prove_effects *sql_routine_prover;
 
-/* Stored functions that have the name of a built-in one. Set with the interpreter. May suspend. */
-struct sql_overload_ops {
-    /* The one that may compete for this call. NOT_FOUND leaves `error` alone. */
-    enum status (*find)(struct sql_build *build, const struct ast_expr *call,
-                        const struct sql_table **out, struct sql_error *error);
-    /* Might this self-contained function call one, in the session's search path? */
-    bool (*are_called_by)(const struct sql_build *build, const RoutineDescriptor *routine);
-};
-extern const struct sql_overload_ops *sql_overloads;
-
-/* The name of the function's descriptor. */
+/* The name of the descriptor of the first overload. */
 const char *sql_routine_key(struct arena *arena, const char *name);
 /* The table's copy, or NULL. */
 const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id);

@@ -67,7 +67,7 @@ enum ast_grant_target {
     AST_ON_SCHEMA,
     AST_ON_DATABASE,
     AST_ON_ROLE,
-    AST_ON_FUNCTIONS /* one is named by its sql_routine_key */
+    AST_ON_FUNCTIONS /* an object's name is the text of its signature */
 };
 
 /* Which of the words ROUTINE, FUNCTION and PROCEDURE a statement has. */

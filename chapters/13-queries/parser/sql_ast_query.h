@@ -15,6 +15,9 @@ enum {
     SQL_PARAM_MAX = 65535
 };
 
+/* The overloads of a name in a schema are numbered from 1 (sql_overload.h). #0 is SQL_ANY_SLOT. */
+enum { SQL_SLOTS_MAX = 32, SQL_ANY_SLOT = UINT8_MAX };
+
 enum ast_expr_kind {
     AST_INTEGER, /* integer: fits int8; text: its digits */
     AST_NUMERIC, /* text: decimal digits, point, exponent; perhaps a leading '-' */
@@ -57,6 +60,7 @@ enum ast_expr_kind {
     AST_CALL,       /* name (schema), args, star, distinct, filter, over */
     AST_FIELD,      /* (args[0]).name; star: (args[0]).* */
     AST_GROUPING,   /* grouping(args) */
+    AST_NAMED,      /* name => args[0]; only as an argument of AST_CALL */
     /* Only in GROUP BY, with args. There, an AST_ROW is a set of keys, and may be empty. */
     AST_ROLLUP,
     AST_CUBE,
@@ -95,6 +99,7 @@ struct ast_expr {
     bool within;          /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
     bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` has but the order */
     uint8_t syntax_level; /* the feature level at which every node can parse it */
+    uint8_t slot;         /* of a call with a mark, as in public.f#2(x); 0: it has none */
     struct ast_exprs args;
     union {
         struct {
@@ -123,6 +128,11 @@ struct ast_expr {
         const struct ast_type *type;
     };
 };
+
+/* An argument of a call, without its name. */
+static inline const struct ast_expr *ast_argument_value(const struct ast_expr *argument) {
+    return argument->kind == AST_NAMED ? argument->args.items[0] : argument;
+}
 
 /* A table's name where one is used. */
 struct ast_relation {

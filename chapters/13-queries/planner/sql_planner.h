@@ -51,5 +51,7 @@ void sql_explain_index_column(const struct sql_table *table, const struct sql_in
                               bool pretty, struct buf *out);
 /* As pg_get_expr shows it; NULL for NULL. */
 const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr);
+/* The same for a descriptor: calls of stored functions have their marks (sql_overload.h). */
+const char *sql_expr_stored_text(struct arena *arena, const struct sql_expr *expr);
 
 #endif

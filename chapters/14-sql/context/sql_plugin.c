@@ -109,6 +109,13 @@ const struct sql_trigger_ops *sql_plugins_triggers(const struct sql_server *serv
     return NULL;
 }
 
+const struct sql_overload_ops *sql_plugins_overloads(const struct sql_server *server) {
+    const struct sql_plugin *plugin;
+    for (size_t i = 0; (plugin = plugin_at(server, i)); i++)
+        if (plugin->overloads) return plugin->overloads;
+    return NULL;
+}
+
 enum status sql_plugins_inverted(const struct sql_server *server,
                                  const struct sql_inverted_ops **out, struct sql_error *error) {
     const struct sql_plugin *plugin;

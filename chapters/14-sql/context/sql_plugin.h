@@ -45,8 +45,9 @@ struct sql_plugin {
     void (*repeat_statement)(struct sql_context *context);
     void (*end_statement)(struct sql_context *context);
 
-    const struct sql_trigger_ops *triggers;  /* sql_triggers.h */
-    const struct sql_inverted_ops *inverted; /* sql_inverted.h */
+    const struct sql_trigger_ops *triggers;   /* sql_triggers.h */
+    const struct sql_inverted_ops *inverted;  /* sql_inverted.h */
+    const struct sql_overload_ops *overloads; /* sql_overload.h */
 
     /* These two may suspend. The first adds rows to a system table that can have rows
      * (sql_system_rows.h). The second is asked before sql_system_answer, and passes a question
@@ -80,6 +81,7 @@ void sql_plugins_end_transaction(struct sql_context *context, bool succeeded);
 void sql_plugins_repeat_statement(struct sql_context *context);
 void sql_plugins_end_statement(struct sql_context *context);
 const struct sql_trigger_ops *sql_plugins_triggers(const struct sql_server *server);
+const struct sql_overload_ops *sql_plugins_overloads(const struct sql_server *server);
 /* 0A000 if the node has no plug-in for inverted indexes. */
 enum status sql_plugins_inverted(const struct sql_server *server,
                                  const struct sql_inverted_ops **out,

@@ -47,6 +47,9 @@ struct sql_system {
     size_t type_count;
     const struct sql_table **functions; /* stored ones, by OID */
     size_t function_count;
+    /* The first failure to read the catalog while a definition was printed. */
+    enum status status;
+    struct sql_error *error;
 };
 
 /* All rows of one table, on their way to the executor's format. */

@@ -121,6 +121,6 @@ static enum status offload(void *arg, void (*run)(void *data), void *data, size_
 
 struct sql_objects sql_session_objects(struct sql_session *session) {
     return (struct sql_objects){
-        session,      answer,  find_enum, session->context.server->options.features,
-        find_routine, offload, find_by_id};
+        session,      answer,  find_enum,  session->context.server->options.features,
+        find_routine, offload, find_by_id, sql_plugins_overloads(session->context.server)};
 }

@@ -3,7 +3,7 @@
 #define CAIRN_ROUTINE_OVERLOAD_H
 
 #include "sql_context.h"
-#include "sql_routine.h"
+#include "sql_overload.h"
 
 extern const struct sql_overload_ops routine_overloads;
 
