@@ -10,6 +10,8 @@ from overlay import build
 PROGRAM = "docs/list_functions"
 # The binder's own functions, which no statement names.
 INTERNAL = re.compile(r"[A-Z\[].*|bit|pg_row_ctid")
+# In FROM, the binder calls these forms, which return several columns. The page shows them.
+IN_FROM = {"ACLEXPLODE": "aclexplode", "PG_EXPANDARRAY": "_pg_expandarray"}
 # A function has the category of its source file, except for those that match one of these.
 ELSEWHERE = {
     "Numbers": r"(random|setseed)\(",
@@ -56,7 +58,9 @@ def categories_of(listing: str) -> dict[str, Category]:
     for category, name, arguments, result in (short(line).split("\t") for line in listing.splitlines()):
         if not category:
             raise Trouble(f"{name} has no category: add its table to final/docs/generator/list_functions.c")
-        if INTERNAL.fullmatch(name):
+        if name in IN_FROM:
+            name = IN_FROM[name]
+        elif INTERNAL.fullmatch(name) or name in IN_FROM.values():
             continue
         if name.isidentifier():
             moved = (other for other, pattern in ELSEWHERE.items() if re.match(pattern, f"{name}({arguments})"))

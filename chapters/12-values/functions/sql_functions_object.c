@@ -41,6 +41,7 @@ ASK(get_path, SQL_ASK_PATH)
 ASK(get_comment, SQL_ASK_COMMENT)
 ASK(get_pid, SQL_ASK_PID)
 ASK(default_acl, SQL_ASK_DEFAULT_ACL)
+ASK(row_count, SQL_ASK_ROW_COUNT)
 ASK(own_size, SQL_ASK_OWN_SIZE)
 ASK(indexes_size, SQL_ASK_INDEXES_SIZE)
 ASK(total_size, SQL_ASK_TOTAL_SIZE)
@@ -58,6 +59,7 @@ ASK(change_setting, SQL_ASK_TO_SET)
 ANSWER(always_null, out->is_null = true)
 ANSWER(always_true, out->boolean = true)
 ANSWER(always_false, out->boolean = false)
+ANSWER(always_zero, out->integer = 0)
 ANSWER(always_utf8, out->text = SLICE_LITERAL("UTF8"))
 ANSWER(encoding_number, out->integer = sql_encoding_find(args[0].text))
 ANSWER(encoding_name, out->text = slice_of_string(sql_encoding_name(args[0].integer)))
@@ -122,6 +124,33 @@ SCALAR(is_function_visible) {
     TRY(sql_object_ask(context->objects, SQL_ASK_NAME, &function, 1, context->arena, &name, error));
     out->is_null = name.is_null;
     out->boolean = name.is_null || !memchr(name.text.data, '.', name.text.len);
+    return STATUS_OK;
+}
+
+/* Only tables are updatable. As in PostgreSQL, any positive column number will do. */
+SCALAR(is_column_updatable) {
+    TRY(sql_object_ask(context->objects, SQL_ASK_IS_TABLE, args, 1, context->arena, out, error));
+    out->boolean = out->boolean && args[1].integer > 0;
+    return STATUS_OK;
+}
+
+SCALAR(updatable_events) {
+    enum { ON_UPDATE = 4, ON_INSERT = 8, ON_DELETE = 16 };
+    struct sql_datum is_table = {.type = SQL_BOOL};
+    TRY(sql_object_ask(context->objects, SQL_ASK_IS_TABLE, args, 1, context->arena, &is_table,
+                       error));
+    out->integer = is_table.boolean ? ON_UPDATE | ON_INSERT | ON_DELETE : 0;
+    return STATUS_OK;
+}
+
+SCALAR(is_other_temp_schema) {
+    struct sql_datum schema = sql_datum_int(SQL_REGNAMESPACE, args[0].integer);
+    struct sql_datum name = {.type = SQL_TEXT}, own = {.type = SQL_OID};
+    TRY(sql_object_ask(context->objects, SQL_ASK_TEMP_SCHEMA, NULL, 0, context->arena, &own,
+                       error));
+    TRY(sql_object_ask(context->objects, SQL_ASK_NAME, &schema, 1, context->arena, &name, error));
+    out->boolean = schema.integer != own.integer && !name.is_null &&
+                   slice_has_prefix(name.text, SLICE_LITERAL("pg_temp_"));
     return STATUS_OK;
 }
 
@@ -275,6 +304,16 @@ static const struct sql_function functions[] = {
     ROW("pg_ts_config_is_visible", SQL_BOOL, always_true, SQL_OID),
     ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_relation_is_publishable", SQL_BOOL, always_false, SQL_REGCLASS),
+    LEVEL_7_ROW("pg_relation_is_updatable", SQL_INT4, (SQL_REGCLASS, SQL_BOOL),
+                .scalar = updatable_events, .volatility = SQL_STABLE),
+    LEVEL_7_ROW("pg_column_is_updatable", SQL_BOOL, (SQL_REGCLASS, SQL_INT2, SQL_BOOL),
+                .scalar = is_column_updatable, .volatility = SQL_STABLE),
+    LEVEL_7_ROW("pg_is_other_temp_schema", SQL_BOOL, (SQL_OID), .scalar = is_other_temp_schema,
+                .volatility = SQL_STABLE),
+    LEVEL_7_ROW("pg_stat_get_live_tuples", SQL_INT8, (SQL_OID), .scalar = row_count,
+                .volatility = SQL_STABLE),
+    LEVEL_7_ROW("pg_stat_get_dead_tuples", SQL_INT8, (SQL_OID), .scalar = always_zero,
+                .volatility = SQL_STABLE),
 
     LEVEL_1_ROW("pg_describe_object", SQL_TEXT, (SQL_OID, SQL_OID, SQL_INT4),
                 .scalar = describe_object, .volatility = SQL_STABLE),

@@ -126,6 +126,13 @@ ROWS(subscripts) {
     return STATUS_OK;
 }
 
+static const struct sql_rows_column expand_columns[] = {{"x", SQL_ANYELEMENT}, {"n", SQL_INT4}};
+
+ROWS(expand_to_columns) {
+    out[1].integer = (int64_t)rows->given + 1;
+    return unnest(context, rows, out, more, error);
+}
+
 /* {x,n}: an element and its number, from 1. */
 ROWS(expand) {
     struct sql_datum element = {.type = SQL_INT4};
@@ -251,6 +258,8 @@ static const struct sql_function functions[] = {
      .arg_count = 1,
      .args = {SQL_ARRAY(SQL_INT4)},
      .rows = expand},
+    LEVEL_7_ROW("PG_EXPANDARRAY", SQL_ANYELEMENT, (SQL_ANYARRAY), .rows = expand_to_columns,
+                .columns = expand_columns, .column_count = ARRAY_LEN(expand_columns)),
     {.name = "generate_subscripts",
      .result = SQL_INT4,
      .arg_count = 2,

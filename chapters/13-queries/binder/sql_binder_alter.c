@@ -187,6 +187,7 @@ static enum status set_type(struct alter *alter) {
     const char *written = column->default_text;
     TRY(bind_pin_default(binder, column));
     TRY(bind_column_type(binder, &alter->action->column, column));
+    column->options.storage = 0;
     if (column->domain && column->generation >= AST_IDENTITY)
         return sql_error_set(binder->error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "identity column type must be smallint, integer, or bigint");

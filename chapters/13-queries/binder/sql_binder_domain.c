@@ -28,10 +28,13 @@ enum status bind_column_type(struct binder *binder, const struct ast_column_def 
 
 enum status bind_domain(struct binder *binder, uint32_t domain, struct sql_expr **value) {
     const struct sql_expr *unchecked = *value;
-    TRY(sql_build_domain(binder->build, domain, value, binder->error));
+    TRY(sql_type_is_array(domain)
+            ? sql_build_domain_array(binder->build, sql_type_element(domain), value, binder->error)
+            : sql_build_domain(binder->build, domain, value, binder->error));
     if (*value == unchecked) return STATUS_OK;
     const struct sql_enum *type = (*value)->call.domain;
-    if (!sql_enum_search(binder->enums, binder->enum_count, (struct sql_enum_key){.type = domain}))
+    if (!sql_enum_search(binder->enums, binder->enum_count,
+                         (struct sql_enum_key){.type = type->type}))
         BIND_APPEND(binder, binder->enums, binder->enum_count, *type);
     bind_effects_of_call(binder, *value);
     return STATUS_OK;

@@ -79,9 +79,6 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
     TRY(array ? sql_build_find_enum(binder->build, key, &found, binder->error) : status);
     *out = array ? SQL_ARRAY(found->type) : found->type;
     *domain = found->domain;
-    if (found->domain && (array || type->array))
-        return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "arrays of domains are not supported");
     if (type->modifier_count > 0)
         return sql_error_set_at(binder->error, type->position, SQLSTATE_SYNTAX_ERROR,
                                 "type modifier is not allowed for type \"%s\"", type->name);
@@ -98,12 +95,14 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
     return STATUS_OK;
 }
 
-enum status bind_type(struct binder *binder, const struct ast_type *type, struct sql_typed *out) {
-    return bind_declared_type(binder, type, out, &(uint32_t){0});
+static enum status refuse_domain_array(struct binder *binder, const struct ast_type *type) {
+    return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                            "arrays of domains are not supported");
 }
 
-enum status bind_declared_type(struct binder *binder, const struct ast_type *type,
-                               struct sql_typed *out, uint32_t *domain) {
+/* As bind_declared_type, but *domain may be the array type of a domain. */
+static enum status bind_cast_type(struct binder *binder, const struct ast_type *type,
+                                  struct sql_typed *out, uint32_t *domain) {
     const struct sql_table *definition = NULL;
     const char *name = type->name;
     bool found = (!type->schema || strcmp(type->schema, "pg_catalog") == 0) &&
@@ -131,7 +130,23 @@ enum status bind_declared_type(struct binder *binder, const struct ast_type *typ
     if (type->array && !sql_type_is_array(out->type)) out->type = SQL_ARRAY(out->type);
     *domain = definition ? out->type : 0;
     if (definition) *out = definition->columns->type;
+    if (!sql_type_is_array(*domain)) return STATUS_OK;
+    if (sql_type_is_array(out->type)) return refuse_domain_array(binder, type);
+    out->type = SQL_ARRAY(out->type);
     return STATUS_OK;
+}
+
+enum status bind_type(struct binder *binder, const struct ast_type *type, struct sql_typed *out) {
+    uint32_t domain = 0;
+    TRY(bind_cast_type(binder, type, out, &domain));
+    if (sql_type_is_array(domain)) out->typmod = -1;
+    return STATUS_OK;
+}
+
+enum status bind_declared_type(struct binder *binder, const struct ast_type *type,
+                               struct sql_typed *out, uint32_t *domain) {
+    TRY(bind_cast_type(binder, type, out, domain));
+    return sql_type_is_array(*domain) ? refuse_domain_array(binder, type) : STATUS_OK;
 }
 
 enum status bind_collation(struct binder *binder, struct ast_collate collate, enum sql_type type,
@@ -454,8 +469,8 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
                              struct sql_expr **out) {
     struct sql_typed type;
     struct sql_expr *arg = NULL;
-    uint32_t domain;
-    TRY(bind_declared_type(binder, expr->type, &type, &domain));
+    uint32_t domain = 0;
+    TRY(bind_cast_type(binder, expr->type, &type, &domain));
     if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type)) {
         struct sql_typed element = {sql_type_element(type.type), type.typmod};
         TRY(bind_array(binder, expr->args.items[0], element, &arg));

@@ -5,6 +5,8 @@
  * neither folded nor sent to another node. */
 #include "sql_domain.h"
 
+#include "feature_level.h"
+#include "sql_array.h"
 #include "sql_build_internal.h"
 #include "sql_expect.h"
 #include "sql_lexer.h"
@@ -96,6 +98,52 @@ enum status sql_build_domain(struct sql_build *build, uint32_t domain, struct sq
     call->typmod = base->type.typmod;
     call->collation = (uint16_t)base->collation;
     call->domain = domain;
+    *value = call;
+    return STATUS_OK;
+}
+
+/* Checks the elements in batches, as if they were rows. */
+static enum status check_elements(struct sql_eval_context *context, const struct sql_datum *args,
+                                  uint32_t arg_count, struct sql_datum *out,
+                                  struct sql_error *error) {
+    struct sql_array array;
+    struct sql_column elements, address;
+    const struct sql_column *columns[] = {&elements, &address};
+    (void)arg_count;
+    TRY(sql_array_open(context->arena, &args[0], &array, error));
+    sql_column_init_constant(&address, context->arena, &args[1]);
+    for (uint32_t done = 0, count; done < array.count; done += count) {
+        count = array.count - done < SQL_BATCH_ROWS ? array.count - done : SQL_BATCH_ROWS;
+        sql_column_init(&elements, context->arena, array.element, count);
+        for (uint32_t i = 0; i < count; i++)
+            sql_column_set(&elements, i, &array.elements[done + i]);
+        enum status status = check_values(context, columns, (struct sql_selection){.count = count},
+                                          &elements, error);
+        if (status != STATUS_OK && error) error->row = 0; /* it numbers an element */
+        TRY(status);
+    }
+    *out = args[0];
+    return STATUS_OK;
+}
+
+enum status sql_build_domain_array(struct sql_build *build, uint32_t domain,
+                                   struct sql_expr **value, struct sql_error *error) {
+    struct sql_expr *array = *value;
+    TRY(sql_build_require_level(build, FEATURE_LEVEL_7, "a cast to an array of a domain",
+                                array->position, error));
+    /* The call for one element has all but the type and the function. */
+    struct sql_expr *call =
+        sql_build_const(build, sql_datum_null(sql_type_element(array->type)), array->position);
+    TRY(sql_build_domain(build, domain, &call, error));
+    struct sql_function function = {.name = "DOMAIN",
+                                    .result = array->type,
+                                    .volatility = call->call.function->volatility,
+                                    .scalar = check_elements};
+    call->call.function = arena_dup(build->arena, &function, sizeof function);
+    call->args[0] = array;
+    call->type = array->type;
+    call->typmod = -1;
+    call->domain = 0;
     *value = call;
     return STATUS_OK;
 }

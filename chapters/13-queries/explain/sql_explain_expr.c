@@ -257,6 +257,7 @@ static void print_domain_cast(const struct sql_expr *expr, const struct explain_
     print_operand(expr, 0, scope, out);
     buf_append_string(out, bare ? "::" : ")::");
     sql_put_qualified(out, expr->call.domain->schema, expr->call.domain->name);
+    if (expr->type != expr->call.domain->domain->columns->type.type) buf_append_string(out, "[]");
 }
 
 static void print_case(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -491,10 +492,11 @@ void sql_explain_index_column(const struct sql_table *table, const struct sql_in
         return;
     }
     const struct sql_expr *key = column->bound;
-    /* Only what looks like a call stands alone, and not a[1] or ARRAY[a]. */
-    bool enclosed = key->kind == SQL_EXPR_CALL
-                        ? is_operator(key) || strchr("[A", key->call.function->name[0])
-                        : key->kind < SQL_EXPR_COALESCE || key->kind > SQL_EXPR_LEAST;
+    /* Only what looks like a call stands alone, and not a[1], ARRAY[a] or a cast to a domain. */
+    bool enclosed =
+        key->kind == SQL_EXPR_CALL
+            ? is_operator(key) || key->call.domain || strchr("[A", key->call.function->name[0])
+            : key->kind < SQL_EXPR_COALESCE || key->kind > SQL_EXPR_LEAST;
     if (enclosed) buf_append_byte(out, '(');
     explain_expr(key, &scope, out);
     if (enclosed) buf_append_byte(out, ')');

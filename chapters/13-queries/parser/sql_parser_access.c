@@ -95,16 +95,20 @@ static void options(struct parser *parser, const struct ast_statement *statement
 
 /* ---- CREATE, ALTER, DROP --------------------------------------------------------------------- */
 
-static void alter_global(struct parser *parser, const struct ast_statement *statement) {
+static void alter_global(struct parser *parser, struct ast_statement *statement) {
     struct ast_global *global = statement->global;
     bool is_role = statement->kind == AST_ROLE;
-    if (is_role) parser_refuse_if(parser, KW_ALL, "ALTER ROLE ALL is");
-    global->name = parser_label(parser);
+    bool all_roles = is_role && parser_accept(parser, KW_ALL);
+    if (!all_roles) global->name = parser_label(parser);
     if (is_role && parser_accept(parser, KW_IN)) {
         expect_word(parser, "database");
         global->database = parser_name(parser);
     }
-    if (global->database || parser_at(parser, KW_SET) || parser_at(parser, KW_RESET)) {
+    if (all_roles && global->database) { /* another spelling of ALTER DATABASE */
+        statement->kind = AST_DATABASE;
+        global->name = global->database;
+    }
+    if (all_roles || global->database || parser_at(parser, KW_SET) || parser_at(parser, KW_RESET)) {
         global->action = AST_GLOBAL_SET;
         global->variable = parser_stored_setting(parser);
     } else if (parser_at(parser, KW_RENAME) || (!is_role && parser_at(parser, KW_OWNER))) {

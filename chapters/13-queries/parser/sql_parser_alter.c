@@ -141,6 +141,9 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
         column_options(parser, action, false);
     } else if (set && parser_accept(parser, KW_STATISTICS)) {
         set_statistics(parser, action);
+    } else if (set && parser_accept_word(parser, "storage")) {
+        action->kind = AST_SET_STORAGE;
+        action->storage = parser_name(parser);
     } else if (set && parser_accept(parser, KW_DATA)) {
         parser_expect(parser, KW_TYPE);
         set_type(parser, action);

@@ -278,8 +278,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
-    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options ||
-               (renames && kind != AST_DOMAIN)) {
+    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);

@@ -68,7 +68,7 @@ static struct ast_expr *bit_string(struct parser *parser) {
 static struct ast_expr *param(struct parser *parser) {
     const struct sql_token *token = parser_peek(parser, 0);
     struct ast_expr *node = parser_node(parser, AST_PARAM, token->position);
-    if (token->integer < 1 || token->integer > SQL_PARAM_MAX) {
+    if (token->integer > SQL_PARAM_MAX) {
         parser_error(parser, token->position, SQLSTATE_UNDEFINED_PARAMETER,
                      "there is no parameter $%lld", (long long)token->integer);
         return NULL;

@@ -2,6 +2,7 @@
 #include "sql_access.h"
 
 #include "sql_catalog_codec.h"
+#include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
 #include "sql_parts.h"
 #include "sql_path.h"
@@ -162,6 +163,37 @@ enum status sql_access_check_table(struct sql_context *context, const struct sql
 
 /* ---- current grants -------------------------------------------------------------------------- */
 
+/* The descriptor lives until the transaction ends. */
+static enum status find_object(struct sql_context *context, uint64_t id,
+                               const struct sql_table **out, struct sql_error *error) {
+    struct sql_catalog_view *view = &context->catalog;
+    struct sql_catalog_pins *pins = view->pins;
+    view->pins = &view->used;
+    enum status status = sql_catalog_view_find_id(view, id, out, error);
+    view->pins = pins;
+    return status;
+}
+
+/* The grants of a function or sequence are gone with it. A retry may find its successor, except for
+ * a sequence that was named by OID, and that the transaction does not see either. */
+static enum status refuse_dropped(struct sql_context *context, enum ast_relation_kind kind,
+                                  uint64_t id, const char *name, struct sql_error *error) {
+    const struct sql_table *object;
+    sql_transaction(context);
+    enum status status = find_object(context, id, &object, error);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    if (status == STATUS_NOT_FOUND && kind == AST_SEQUENCE)
+        return sql_error_set(error, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
+                             name);
+    TRY(sql_catalog_poll(context->server, &context->request, 0, error)); /* expires cached plans */
+    if (status == STATUS_OK) sql_catalog_forget(context->catalog.cache, object);
+    (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
+                        "could not serialize access: %s \"%s\" was dropped concurrently",
+                        sql_kind(kind)->name, name);
+    sql_error_set_cause(error, CAUSE_SCHEMA_CHANGED, id);
+    return STATUS_CONFLICT;
+}
+
 /* Before it refuses, it validates the globals, so that a GRANT works at once on every node. */
 static enum status check_current(struct sql_context *context, enum ast_relation_kind kind,
                                  uint64_t id, const char *name, uint32_t privileges,
@@ -175,6 +207,9 @@ static enum status check_current(struct sql_context *context, enum ast_relation_
         TRY(sql_globals_refresh(context, attempt == 0 ? SQL_GLOBALS_MAX_AGE_NS : 0, error));
         TRY(sql_rights_find(context, key, 0, &rights, error));
         if ((rights.held & privileges) && (by_id || rights.uses_schema)) return STATUS_OK;
+        bool is_dropped = by_id && rights.version == 0 && key.moment == SQL_AT_PRESENT;
+        if (is_dropped && attempt > 0 && !(context->txn && txn_is_historical(context->txn)))
+            return refuse_dropped(context, kind, id, name, error);
     }
     return deny(sql_kind(kind)->name, name, error);
 }
@@ -227,20 +262,15 @@ enum status sql_access_check_unchanged(struct sql_context *context, const struct
 /* The owner is not in the definition, of which tables hold copies. */
 static enum status find_function_owner(struct sql_context *context, uint64_t id, uint32_t *owner,
                                        struct sql_error *error) {
-    struct sql_catalog_view *view = &context->catalog;
-    struct sql_catalog_pins *pins = view->pins;
     const struct sql_table *function;
-    if (view->changed) { /* the view would bypass the node's cache, and read for each call */
+    if (context->catalog.changed) { /* the view would bypass the cache, and read for each call */
         struct sql_rights_key key = {id, context->identity.role, SQL_IN_TRANSACTION};
         struct sql_object_rights rights;
         TRY(sql_rights_find(context, key, 0, &rights, error));
         *owner = rights.owner;
         return rights.version != 0 ? STATUS_OK : STATUS_NOT_FOUND;
     }
-    view->pins = &view->used;
-    enum status status = sql_catalog_view_find_id(view, id, &function, error);
-    view->pins = pins;
-    TRY(status);
+    TRY(find_object(context, id, &function, error));
     *owner = sql_acl_owner(&function->acl);
     if (!txn_is_historical(context->txn) || sql_roles_include(sql_roles_current(context), *owner))
         return STATUS_OK;

@@ -22,13 +22,20 @@ static bool hides(const struct sql_owner_path *path, const struct sql_table *obj
     return controls(context, context->identity.session_role, object, path->owner);
 }
 
+static const char *path_among(SettingDescriptor *const *settings, size_t count,
+                              const char *otherwise) {
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(settings[i]->name, "search_path") == 0) return settings[i]->value;
+    return otherwise;
+}
+
 static const char *configured_path(const struct sql_context *context) {
     const DatabaseDescriptor *database =
         sql_database_by_id(context->identity.globals, context->catalog.database_id);
-    for (size_t i = 0; database && i < database->n_settings; i++)
-        if (strcmp(database->settings[i]->name, "search_path") == 0)
-            return database->settings[i]->value;
-    return "\"$user\"";
+    const DatabaseDescriptor *holder = context->identity.globals->databases[0];
+    const char *path =
+        path_among(holder->all_role_settings, holder->n_all_role_settings, "\"$user\"");
+    return database ? path_among(database->settings, database->n_settings, path) : path;
 }
 
 /* Like a function's SET clause. `function_schema` may be NULL. */

@@ -2,8 +2,12 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "feature_level.h"
+#include "mem.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_internal.h"
+
+#define TEMPORARY_PREFIX SLICE_LITERAL("pg_temp_")
 
 /* What is done with one page of rows, whose keys begin with so many bytes. */
 typedef enum status take_page(const struct txn_row *rows, size_t count, size_t prefix_len,
@@ -14,18 +18,21 @@ static unsigned read_flags(const struct sql_catalog_view *view, uint64_t kind) {
     return view->changed ? TXN_KEEP : 0;
 }
 
-/* Of the keys that begin with `prefix`; `take` is told to skip `skipped` bytes of each. */
-static enum status scan_prefix(struct sql_catalog_view *view, uint64_t kind, struct slice prefix,
-                               size_t skipped, uint64_t limit, take_page *take, struct arena *arena,
-                               void *out, struct sql_error *error) {
-    struct buf end = BUF_INIT;
+static bool is_temporary(const char *schema, const char *name) {
+    return slice_has_prefix(slice_of_string(schema[0] != '\0' ? schema : name), TEMPORARY_PREFIX);
+}
+
+/* Must a listing read temporary objects apart from the others? Below level 3, it validates them
+ * too, because nothing else detects a new temporary dependent (see sql_catalog_watch). */
+static bool exempts_temporary(const struct sql_catalog_view *view) {
+    return !view->loose && feature_enabled(view->features, FEATURE_LEVEL_3);
+}
+
+/* `take` is told to skip `skipped` bytes of each key. */
+static enum status scan_pages(struct sql_catalog_view *view, struct txn_scan scan, size_t skipped,
+                              take_page *take, struct arena *arena, void *out,
+                              struct sql_error *error) {
     struct error lower;
-    buf_append_slice(&end, prefix);
-    while (end.data[end.len - 1] == UINT8_MAX)
-        end.len--;
-    end.data[end.len - 1]++;
-    struct txn_scan scan = {
-        .start = prefix, .end = buf_slice(&end), .limit = limit, .flags = read_flags(view, kind)};
     struct txn_cursor *cursor = txn_scan_open(view->txn, &scan);
     const struct txn_row *rows;
     size_t count = 0;
@@ -38,14 +45,13 @@ static enum status scan_prefix(struct sql_catalog_view *view, uint64_t kind, str
             status = take(rows, count, skipped, arena, out, error);
     } while (status == STATUS_OK && count > 0);
     txn_scan_close(cursor);
-    buf_deinit(&end);
     return status;
 }
 
 static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
                                  struct arena *arena, void *out, struct sql_error *error) {
-    return scan_prefix(view, kind, SQL_CATALOG_PREFIX(kind), SQL_CATALOG_PREFIX_BYTES, 0, take,
-                       arena, out, error);
+    struct txn_scan scan = {SQL_CATALOG_SPAN(kind), .flags = read_flags(view, kind)};
+    return scan_pages(view, scan, SQL_CATALOG_PREFIX_BYTES, take, arena, out, error);
 }
 
 /* Schema and name are the key. */
@@ -89,18 +95,42 @@ enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
     return sql_catalog_list_some(view, NULL, 0, arena, out, error);
 }
 
+/* The keys that continue with `rest` after the database, and after `schema` unless it is NULL. */
+static struct txn_scan name_span(const struct sql_catalog_view *view, const char *schema,
+                                 struct slice rest, struct arena *arena) {
+    struct buf key = BUF_INIT;
+    catalog_put_names_prefix(&key, view->database_id);
+    if (schema != NULL) put_ordered_bytes(&key, slice_of_string(schema));
+    buf_append_slice(&key, rest);
+    struct txn_scan scan = {.start = arena_dup_slice(arena, buf_slice(&key))};
+    buf_clear(&key);
+    if (put_prefix_end(&key, scan.start)) scan.end = arena_dup_slice(arena, buf_slice(&key));
+    buf_deinit(&key);
+    return scan;
+}
+
 enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *schema, uint64_t limit,
                                   struct arena *arena, struct sql_catalog_names *out,
                                   struct sql_error *error) {
-    struct buf prefix = BUF_INIT;
+    static const char *const parents[] = {"", NULL}; /* of temporary schemas, and their contents */
+    size_t skipped = name_span(view, NULL, SLICE_EMPTY, arena).start.len;
+    struct txn_scan rest = name_span(view, schema, SLICE_EMPTY, arena);
+    rest.limit = limit;
+    rest.flags = read_flags(view, KEY_NAME);
     *out = (struct sql_catalog_names){0};
-    catalog_put_names_prefix(&prefix, view->database_id);
-    size_t skipped = prefix.len;
-    if (schema != NULL) put_ordered_bytes(&prefix, slice_of_string(schema));
-    enum status status = scan_prefix(view, KEY_NAME, buf_slice(&prefix), skipped, limit, take_names,
-                                     arena, out, error);
-    buf_deinit(&prefix);
-    return status;
+    for (size_t i = 0; i < ARRAY_LEN(parents) && limit == 0 && exempts_temporary(view); i++) {
+        struct txn_scan before = rest,
+                        temporary = name_span(view, parents[i], TEMPORARY_PREFIX, arena);
+        if (slice_compare(temporary.start, rest.start) < 0 ||
+            slice_compare(temporary.end, rest.end) > 0)
+            continue;
+        before.end = temporary.start;
+        temporary.flags = TXN_LOOSE;
+        rest.start = temporary.end;
+        TRY(scan_pages(view, before, skipped, take_names, arena, out, error));
+        TRY(scan_pages(view, temporary, skipped, take_names, arena, out, error));
+    }
+    return scan_pages(view, rest, skipped, take_names, arena, out, error);
 }
 
 enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
@@ -108,7 +138,7 @@ enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schem
     struct buf key = BUF_INIT, value = BUF_INIT;
     struct error lower;
     catalog_put_name_key(&key, view->database_id, schema, name);
-    unsigned flags = view->loose ? TXN_LOOSE : 0;
+    unsigned flags = view->loose || is_temporary(schema, name) ? TXN_LOOSE : 0;
     enum status status = txn_get(view->txn, buf_slice(&key), flags, &value, &lower);
     if (status == STATUS_OK)
         *out = catalog_decode_name(buf_slice(&value));
@@ -132,7 +162,7 @@ static const struct slice *sorted_keys(uint64_t kind, struct sql_catalog_ids ids
     return keys;
 }
 
-/* Appends the descriptors that exist. */
+/* Appends the descriptors that exist, unless `out` is NULL. */
 static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
                              struct sql_catalog_ids ids, struct arena *arena,
                              struct sql_catalog_tables *out, struct sql_error *error) {
@@ -148,7 +178,7 @@ static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
                               values, &lower);
         if (status != STATUS_OK) sql_error_from(error, &lower);
         for (size_t i = 0; i < count && status == STATUS_OK; i++) {
-            if (values[i].found)
+            if (out && values[i].found)
                 status = take_tables(&(struct txn_row){keys[first + i], values[i].value}, 1, 0,
                                      arena, out, error);
         }
@@ -186,6 +216,23 @@ enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_cata
     return STATUS_OK;
 }
 
+/* Only its descriptor tells whether an object is temporary, so the others are read twice. */
+enum status sql_catalog_read_listed(struct sql_catalog_view *view, struct sql_catalog_ids ids,
+                                    struct arena *arena, struct sql_catalog_tables *out,
+                                    struct sql_error *error) {
+    if (!exempts_temporary(view)) return sql_catalog_read_some(view, ids, arena, out, error);
+    struct sql_catalog_ids permanent = {.items = ARENA_ARRAY(arena, uint64_t, ids.count + 1)};
+    struct sql_catalog_view unvalidated = *view;
+    size_t first = out->count;
+    unvalidated.loose = true;
+    TRY(sql_catalog_read_some(&unvalidated, ids, arena, out, error));
+    for (size_t i = first; i < out->count; i++) {
+        if (!is_temporary(out->items[i]->schema, out->items[i]->name))
+            permanent.items[permanent.count++] = out->items[i]->id;
+    }
+    return read_many(view, KEY_TABLE, permanent, arena, NULL, error);
+}
+
 /* By way of the names, so that other databases cost nothing and cause no conflict. */
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
                                  struct sql_catalog_tables *out, struct sql_error *error) {
@@ -199,11 +246,13 @@ enum status sql_catalog_read_schema(struct sql_catalog_view *view, const char *s
     *out = (struct sql_catalog_tables){0};
     TRY(sql_catalog_list_some(view, schema, 0, arena, &names, error));
     struct sql_catalog_ids ids = {.items = ARENA_ARRAY(arena, uint64_t, names.count + 1)};
+    bool is_mixed = false;
     for (size_t i = 0; i < names.count; i++) {
+        is_mixed |= !schema && is_temporary(names.items[i].schema, names.items[i].name);
         if (names.items[i].what.index_id == 0)
             ids.items[ids.count++] = names.items[i].what.table_id;
     }
-    TRY(sql_catalog_read_some(view, ids, arena, out, error));
+    TRY((is_mixed ? sql_catalog_read_listed : sql_catalog_read_some)(view, ids, arena, out, error));
     if (out->count == ids.count) return STATUS_OK;
     (void)sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a name in the catalog has no descriptor");
     return STATUS_CORRUPT;

@@ -5,6 +5,7 @@
 #include "sql_catalog_store.h"
 #include "sql_changes.h"
 #include "sql_examples.h"
+#include "sql_path.h"
 #include "sql_roles.h"
 #include "sql_sampler.h"
 #include "sql_shards.h"
@@ -158,7 +159,9 @@ static enum status analyze_all(struct sql_context *context, struct arena *arena,
     TRY(sql_catalog_read_all(&context->catalog, arena, &tables, error));
     for (size_t i = 0; i < tables.count; i++) {
         const struct sql_table *table; /* with its statistics */
-        if (!sql_has_rows(tables.items[i])) continue;
+        if (!sql_has_rows(tables.items[i]) ||
+            sql_path_is_of_other_session(context, tables.items[i]->schema))
+            continue;
         TRY(sql_catalog_view_read_id(&context->catalog, tables.items[i]->id, &table, error));
         TRY(analyze_owned(context, table, arena, error));
     }

@@ -252,6 +252,7 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_VALIDATE_CONSTRAINT] = alter_validate_constraint,
         [AST_ALTER_CONSTRAINT] = alter_constraint_timing,
         [AST_SET_STATISTICS] = alter_set_statistics,
+        [AST_SET_STORAGE] = alter_set_storage,
         [AST_SET_COLUMN_OPTIONS] = alter_column_options,
         [AST_SET_IDENTITY] = alter_set_identity,
         [AST_DROP_IDENTITY] = alter_drop_identity,
@@ -297,7 +298,8 @@ static enum status check_materialized(struct ddl *ddl, const struct sql_table *v
     for (size_t i = 0; i < statement->action_count; i++) {
         enum ast_alter_kind kind = statement->actions[i].kind;
         if (kind == AST_RENAME_COLUMN || kind == AST_SET_OPTIONS || kind == AST_SET_STATISTICS ||
-            kind == AST_SET_COLUMN_OPTIONS || kind == AST_CLUSTER_ON || kind == AST_CLUSTER)
+            kind == AST_SET_STORAGE || kind == AST_SET_COLUMN_OPTIONS || kind == AST_CLUSTER_ON ||
+            kind == AST_CLUSTER)
             continue;
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
                              "this ALTER action cannot be performed on materialized view \"%s\"",

@@ -1,11 +1,13 @@
-/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET (n_distinct = ...) and RESET;
- * ALTER INDEX: SET and RESET; and CLUSTER.
+/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET STORAGE, SET (n_distinct = ...) and
+ * RESET; ALTER INDEX: SET and RESET; and CLUSTER.
  *
  * They tune PostgreSQL's planner and pages. Cairn checks them and keeps them for dumps, and nothing
  * else reads them. */
 #include <math.h>
 #include <stdlib.h>
+#include <strings.h>
 
+#include "mem.h"
 #include "sql_ddl_alter.h"
 #include "sql_index_method.h"
 
@@ -49,6 +51,30 @@ enum status alter_set_statistics(struct alter *alter) {
     struct sql_column_options options = column->options;
     options.has_statistics_target = target >= 0;
     options.statistics_target = target >= 0 ? (uint32_t)target : 0;
+    return save_options(alter, column, options);
+}
+
+enum status alter_set_storage(struct alter *alter) {
+    static const struct {
+        const char *name;
+        char letter;
+    } modes[] = {{"plain", 'p'}, {"external", 'e'}, {"extended", 'x'}, {"main", 'm'}};
+    struct ddl *ddl = alter->ddl;
+    const struct sql_table_column *column;
+    char letter = 0;
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_7, "SET STORAGE"));
+    for (size_t i = 0; i < ARRAY_LEN(modes); i++)
+        if (strcasecmp(alter->action->storage, modes[i].name) == 0) letter = modes[i].letter;
+    if (letter == 0)
+        return sql_error_set(ddl->error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "invalid storage type \"%s\"", alter->action->storage);
+    TRY(find_column(alter, &column));
+    if (letter != 'p' && sql_type_info(column->type.type)->length_bytes != -1)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "column data type %s can only have storage PLAIN",
+                             sql_build_type_name(ddl_build(ddl), column->type.type));
+    struct sql_column_options options = column->options;
+    options.storage = letter;
     return save_options(alter, column, options);
 }
 

@@ -259,6 +259,24 @@ static enum status copy_comments(struct ddl *ddl, const struct sql_table *source
     return sql_catalog_change_table(ddl->catalog, changed, ddl->error);
 }
 
+static enum status copy_storage(struct ddl *ddl, const struct sql_table *source,
+                                struct ast_relation name) {
+    struct sql_table *changed = NULL;
+    for (uint32_t c = 0; c < source->column_count; c++) {
+        const struct sql_table_column *from = &source->columns[c];
+        if (!sql_column_is_visible(from) || !from->options.storage) continue;
+        if (!changed) {
+            const struct sql_table *table;
+            TRY(ddl_find_existing(ddl, &name, &table));
+            changed = sql_table_copy(ddl->arena, table);
+        }
+        int place = sql_table_find_column(changed, from->name);
+        SQL_EDIT(struct sql_table_column, changed->columns[place])->options.storage =
+            from->options.storage;
+    }
+    return changed ? sql_catalog_change_table(ddl->catalog, changed, ddl->error) : STATUS_OK;
+}
+
 enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sources,
                             const struct sql_table *table) {
     const struct ast_create_table *create = ddl->statement->create_table;
@@ -267,6 +285,7 @@ enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sour
         const struct sql_table *source = sources[i];
         unsigned including = create->likes[i].including;
         if (including & AST_LIKE_COMMENTS) TRY(copy_comments(ddl, source, name));
+        if (including & AST_LIKE_STORAGE) TRY(copy_storage(ddl, source, name));
         for (uint32_t n = 1; n < source->index_count && (including & AST_LIKE_INDEXES); n++) {
             const struct sql_index *index = &source->indexes[n];
             if (!index->constraint && index->state == SQL_PUBLIC)

@@ -3,6 +3,7 @@
  * The rules are those of PostgreSQL 15: CREATEROLE manages every role that is not a superuser. */
 #include <stdlib.h>
 
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
@@ -10,6 +11,7 @@
 #include "sql_ddl_grant.h"
 #include "sql_format.h"
 #include "sql_login.h"
+#include "txn_locks.h"
 
 enum { PASSWORD_MAX_BYTES = 1024, DEPENDENTS_SHOWN_MAX = 20 };
 /* Only a superuser gives these, or changes a role that has one. */
@@ -329,6 +331,16 @@ static enum status alter_role(struct ddl *ddl, const struct ast_global *statemen
     return save_role(ddl, &role);
 }
 
+/* ALTER ROLE ALL. Database 0 holds these settings, because it cannot be dropped. */
+static enum status alter_all_roles(struct ddl *ddl) {
+    DatabaseDescriptor holder = *globals_of(ddl)->databases[0];
+    if (!sql_role_has(ddl->context, SQL_SUPERUSER))
+        return ddl_deny(ddl, "must be superuser to alter settings globally");
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_7, "ALTER ROLE ALL"));
+    TRY(ddl_change_settings(ddl, 0, &holder.all_role_settings, &holder.n_all_role_settings));
+    return sql_globals_put_database(ddl->catalog->txn, &holder, ddl->error);
+}
+
 /* ---- DROP ------------------------------------------------------------------------------------ */
 
 struct dependents {
@@ -353,12 +365,24 @@ static void note_dependent(struct dependents *found, struct sql_acl acl, const c
                      owns ? "owner of" : "privileges for", kind, name);
 }
 
+/* Validates the descriptors with IDs in [first, end), including the absent ones. */
+static enum status watch_descriptors(struct ddl *ddl, uint64_t first, uint64_t end) {
+    struct error lower;
+    if (first == end) return STATUS_OK;
+    enum status status = txn_watch_span(ddl->catalog->txn, SQL_CATALOG_KEY(KEY_TABLE, first),
+                                        SQL_CATALOG_KEY(KEY_TABLE, end), &lower);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(ddl->error, &lower);
+}
+
+/* The commit conflicts with any GRANT or CREATE, but not with the removal of temporary objects. */
 static enum status refuse_dependents(struct ddl *ddl, const RoleDescriptor *role) {
     const struct sql_globals *globals = globals_of(ddl);
     struct dependents found = {.ddl = ddl, .role = role->oid, .lines = ""};
     struct sql_catalog_tables all;
-    ddl->catalog->changed = true; /* so that the commit validates the scan */
-    TRY(sql_catalog_read_cluster(ddl->catalog, ddl->arena, &all, ddl->error));
+    struct sql_catalog_view unvalidated = {.txn = ddl->catalog->txn, .loose = true};
+    uint64_t unwatched_id = 0;
+    ddl->catalog->changed = true;
+    TRY(sql_catalog_read_cluster(&unvalidated, ddl->arena, &all, ddl->error));
     for (size_t i = 0; i < globals->database_count; i++) {
         const DatabaseDescriptor *database = globals->databases[i];
         if (database->dropped) continue;
@@ -373,10 +397,14 @@ static enum status refuse_dependents(struct ddl *ddl, const RoleDescriptor *role
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
         const DatabaseDescriptor *database = sql_database_by_id(globals, table->database_id);
-        if (database && !ddl_is_temporary(table))
+        if (database && !ddl_is_temporary(table)) {
             note_dependent(&found, table->acl, sql_kind(table->kind)->name, table->name, database);
+            continue;
+        }
+        TRY(watch_descriptors(ddl, unwatched_id, table->id));
+        unwatched_id = table->id + 1;
     }
-    if (found.count == 0) return STATUS_OK;
+    if (found.count == 0) return watch_descriptors(ddl, unwatched_id, UINT64_MAX);
     (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                         "role \"%s\" cannot be dropped because some objects depend on it",
                         role->name);
@@ -416,6 +444,7 @@ enum status ddl_role(struct ddl *ddl) {
     TRY(ddl_require_globals(ddl));
     TRY(sql_globals_begin_change(ddl->context, ddl->error));
     if (statement->action == AST_GLOBAL_CREATE) return create_role(ddl, statement);
+    if (statement->action == AST_GLOBAL_SET && !statement->name) return alter_all_roles(ddl);
     if (statement->action != AST_GLOBAL_DROP) return alter_role(ddl, statement);
     for (size_t i = 0; i < statement->dropped.count; i++)
         TRY(drop_role(ddl, statement->dropped.items[i], statement->if_exists));

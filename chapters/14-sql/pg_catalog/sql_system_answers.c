@@ -445,6 +445,13 @@ static enum status name_user(struct sql_context *context, const struct sql_datum
     return STATUS_OK;
 }
 
+static enum status answer_is_kind(const struct system_relation *relation,
+                                  enum ast_relation_kind kind, struct sql_datum *out) {
+    out->boolean = relation && !relation->index && !sql_system_is(relation->table) &&
+                   relation->table->kind == kind;
+    return STATUS_OK;
+}
+
 enum status sql_system_answer(struct sql_context *context, enum sql_question asked,
                               const struct sql_datum *args, uint32_t arg_count, struct arena *arena,
                               struct sql_datum *out, struct sql_error *error) {
@@ -490,10 +497,10 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     if (asked == SQL_ASK_PROPERTY) return answer_property(&question, out);
     if (asked == SQL_ASK_LAST_VALUE)
         return system_last_value(context, question.relation, out, error);
-    if (asked == SQL_ASK_IS_SEQUENCE) {
-        out->boolean = question.relation && question.relation->table->kind == AST_SEQUENCE;
-        return STATUS_OK;
-    }
+    if (asked == SQL_ASK_IS_SEQUENCE) return answer_is_kind(question.relation, AST_SEQUENCE, out);
+    if (asked == SQL_ASK_IS_TABLE) return answer_is_kind(question.relation, AST_TABLE, out);
+    if (asked == SQL_ASK_ROW_COUNT)
+        return system_row_count(question.system, question.relation, &out->integer, error);
     if (asked == SQL_ASK_TYPE_VISIBLE) {
         uint32_t oid = (uint32_t)args[0].integer;
         const struct sql_table *type = system_find_type(question.system, oid);

@@ -173,6 +173,10 @@ static void list_settings(struct system_rows *rows) {
         const DatabaseDescriptor *database = globals->databases[i];
         uint32_t oid = sql_database_oid(database->id);
         if (database->dropped) continue;
+        if (database->n_all_role_settings > 0)
+            ROW(rows, number(0), number(0),
+                settings_text(&rows->system->arena, database->all_role_settings,
+                              database->n_all_role_settings, 0));
         if (database->n_settings > 0)
             ROW(rows, number(oid), number(0),
                 settings_text(&rows->system->arena, database->settings, database->n_settings, 0));

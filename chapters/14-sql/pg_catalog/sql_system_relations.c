@@ -48,15 +48,15 @@ static const char *table_options(struct arena *arena, const struct sql_table *ta
 }
 
 /* Rows of statistics are newer than the descriptors. The transaction may have written some. */
-static struct sql_catalog_tables read_analyzed(struct system_rows *rows) {
+static struct sql_catalog_tables read_analyzed(struct system_rows *rows,
+                                               const struct sql_catalog_ids *only) {
     struct sql_context *context = rows->system->context;
     struct sql_catalog_tables analyzed = {0};
     bool own = context->catalog.changed;
     struct txn *txn =
         own ? context->txn : txn_begin(context->server->options.txns, &context->request);
-    rows->status = sql_catalog_read_analyzed(
-        txn, rows->system->scope == SYSTEM_ALL ? NULL : &rows->system->subjects,
-        &rows->system->arena, &analyzed, rows->error);
+    rows->status =
+        sql_catalog_read_analyzed(txn, only, &rows->system->arena, &analyzed, rows->error);
     if (!own) txn_free(txn);
     return analyzed;
 }
@@ -73,6 +73,18 @@ static struct sql_datum estimated_rows(const struct system_relation *relation,
         count = analyzed->items[0]->rows;
     if (relation->index && relation->index->predicate) count = -1;
     return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
+}
+
+enum status system_row_count(struct sql_system *system, const struct system_relation *relation,
+                             int64_t *out, struct sql_error *error) {
+    *out = 0;
+    if (!relation || relation->index || !sql_has_rows(relation->table)) return STATUS_OK;
+    uint64_t id = relation->table->id;
+    struct system_rows rows = {.system = system, .error = error};
+    struct sql_catalog_tables analyzed = read_analyzed(&rows, &(struct sql_catalog_ids){&id, 1});
+    double count = estimated_rows(relation, &analyzed).float8;
+    if (count > 0) *out = (int64_t)count;
+    return rows.status;
 }
 
 /* Dropped columns count, as far as pg_attribute has them. */
@@ -105,7 +117,8 @@ static bool has_triggers(const struct sql_table *table) {
 
 static void list_classes(struct system_rows *rows) {
     enum { OID_GLOBAL_TABLESPACE = 1664 };
-    struct sql_catalog_tables analyzed = read_analyzed(rows);
+    struct sql_catalog_tables analyzed =
+        read_analyzed(rows, rows->system->scope == SYSTEM_ALL ? NULL : &rows->system->subjects);
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
@@ -154,7 +167,9 @@ static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t 
         number(options.has_statistics_target ? (int64_t)options.statistics_target : -1),
         number(info->length_bytes), number(place), number(!domain && sql_type_is_array(type.type)),
         number(domain ? -1 : type.typmod), truth(system_type_by_value(info)),
-        text(system_type_alignment(info)), text(system_type_storage(info)),
+        text(system_type_alignment(info)),
+        text(options.storage ? arena_printf(&rows->system->arena, "%c", options.storage)
+                             : system_type_storage(info)),
         truth(column != NULL && column->not_null), truth(has_default),
         text(!is_identity                        ? ""
              : generation == AST_IDENTITY_ALWAYS ? "a"

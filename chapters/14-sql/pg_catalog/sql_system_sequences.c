@@ -2,6 +2,7 @@
  * rows (sql_sequences.h), so that each is read when one of these tables is. */
 #include "mem.h"
 #include "sql_access.h"
+#include "sql_path.h"
 #include "sql_sequences.h"
 #include "sql_system_globals.h"
 
@@ -15,10 +16,12 @@ static void for_each_sequence(struct system_rows *rows, bool latest, add_sequenc
         struct sql_sequence sequence;
         if (relation->index != NULL || relation->table->kind != AST_SEQUENCE) continue;
         uint64_t id = relation->table->id;
+        bool is_foreign = sql_path_is_of_other_session(system->context, relation->table->schema);
+        if (is_foreign && latest) continue; /* as in PostgreSQL's pg_sequences */
         rows->status = latest
                            ? sql_sequence_read_latest(system->context, id, &sequence, rows->error)
-                           : sql_sequence_read(sql_transaction(system->context), id, 0, &sequence,
-                                               rows->error);
+                           : sql_sequence_read(sql_transaction(system->context), id,
+                                               is_foreign ? TXN_LOOSE : 0, &sequence, rows->error);
         if (rows->status == STATUS_OK) add(rows, relation, &sequence);
     }
 }
@@ -37,7 +40,7 @@ static void add_state(struct system_rows *rows, const struct system_relation *re
     enum status readable =
         sql_access_check_sequence(context, relation->table->id, relation->name,
                                   SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_USAGE, &why);
-    if (readable != STATUS_OK && readable != STATUS_INVALID) {
+    if (readable != STATUS_OK && readable != STATUS_INVALID && readable != STATUS_CONFLICT) {
         rows->status = readable;
         *rows->error = why;
     }

@@ -182,8 +182,8 @@ static enum status read_wanted(struct loader *loader) {
     struct sql_catalog_ids unread = {loader->wanted.items + loader->read_count,
                                      loader->wanted.count - loader->read_count};
     loader->read_count = loader->wanted.count;
-    return sql_catalog_read_some(loader->catalog, unread, &loader->system->arena, &loader->tables,
-                                 loader->error);
+    return sql_catalog_read_listed(loader->catalog, unread, &loader->system->arena, &loader->tables,
+                                   loader->error);
 }
 
 /* In every schema. The name of an array type is that of its element after underscores. */

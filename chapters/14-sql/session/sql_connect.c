@@ -96,6 +96,8 @@ static enum status resolve_names(struct sql_session *session, uint64_t max_age_n
     apply_settings(session, role->settings, role->n_settings, sql_database_oid(database->id));
     apply_settings(session, role->settings, role->n_settings, 0);
     apply_settings(session, database->settings, database->n_settings, 0);
+    apply_settings(session, globals->databases[0]->all_role_settings,
+                   globals->databases[0]->n_all_role_settings, 0);
     context->identity.applies_defaults = false;
     if (database->id == 0) report_substitution(session);
     return STATUS_OK;

@@ -278,6 +278,12 @@ static enum status advance(struct sql_session *session, struct sql_portal *porta
                            const struct ast_named *fetch, bool give, uint64_t *count,
                            struct sql_error *error) {
     int64_t rows = fetch->rows - (fetch->fetch == AST_FETCH_ROW ? portal->at : 0);
+    bool is_on_row = portal->at > 0 && !portal->at_end;
+    bool rewinds = fetch->fetch == AST_FETCH_ROW && portal->at > 0;
+    if (rows == 0 && !rewinds && !(give && is_on_row)) { /* it needs no row again */
+        *count = is_on_row;
+        return STATUS_OK;
+    }
     if (rows <= 0) {
         (void)sql_error_set(error, "55000", "cursor can only scan forward");
         sql_error_hint(error, "Declare it with SCROLL option to enable backward scan.");
@@ -292,6 +298,7 @@ static enum status advance(struct sql_session *session, struct sql_portal *porta
     TRY(status);
     sql_run_suspend(portal->run);
     portal->at += (int64_t)(passed + *count);
+    portal->at_end = *count < wanted;
     return STATUS_OK;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_lexer.h"
 #include "sql_retention.h"
@@ -74,7 +75,7 @@ enum status sql_modes_set(struct sql_session *session, const struct ast_transact
                              "transaction read-write mode must be set before any query");
     }
     if (modes->deferrable || modes->not_deferrable) context->modes.deferrable = modes->deferrable;
-    if (other) context->modes.isolation = modes->isolation;
+    if (modes->isolation != AST_ISOLATION_DEFAULT) context->modes.isolation = modes->isolation;
     if (modes->access != AST_ACCESS_DEFAULT)
         context->modes.read_only = modes->access == AST_READ_ONLY;
     sql_modes_apply(session);
@@ -106,16 +107,18 @@ void sql_modes_advise(const struct sql_context *context, struct sql_modes modes,
                    "with LOCK TABLE ... IN EXCLUSIVE MODE, or use smaller transactions.");
         return;
     }
-    if (!is_level(&modes, AST_SERIALIZABLE) || !is_level(&context->default_modes, AST_SERIALIZABLE))
-        return;
-    struct buf database = BUF_INIT;
-    sql_put_identifier(&database, context->database);
+    if (modes.isolation != AST_ISOLATION_DEFAULT) return;
+    struct arena arena = {0};
+    const char *target =
+        feature_enabled(context->server->options.features, FEATURE_LEVEL_7)
+            ? "ROLE ALL"
+            : arena_printf(&arena, "DATABASE %s", sql_quote_name(&arena, context->database));
     sql_error_hint(error,
                    "The transaction might succeed if retried. If the application expects "
-                   "PostgreSQL's default isolation level, run ALTER DATABASE %.*s SET "
+                   "PostgreSQL's default isolation level, run ALTER %s SET "
                    "default_transaction_isolation = 'read committed' and reconnect.",
-                   (int)database.len, (const char *)database.data);
-    buf_deinit(&database);
+                   target);
+    arena_deinit(&arena);
 }
 
 /* ---- as settings ----------------------------------------------------------------------------- */
@@ -197,7 +200,8 @@ void sql_modes_default_changed(struct sql_session *session, const char *setting,
     struct ast_transaction modes = parse(setting, value);
     if (strncmp(setting, "default_", strlen("default_")) != 0) return;
     if (modes.isolation != AST_ISOLATION_DEFAULT)
-        context->default_modes.isolation = modes.isolation;
+        context->default_modes.isolation =
+            sql_settings_is_set(session, setting) ? modes.isolation : AST_ISOLATION_DEFAULT;
     if (modes.access != AST_ACCESS_DEFAULT)
         context->default_modes.read_only = modes.access == AST_READ_ONLY;
     if (is_deferrable(setting)) context->default_modes.deferrable = modes.deferrable;

@@ -366,7 +366,7 @@ enum status sql_settings_reset(struct sql_session *session, const char *name,
         reset_custom(session, find_custom(session, name));
         return STATUS_OK;
     }
-    if (i < 0) return sql_settings_unknown(name, error);
+    if (i < 0) return sql_session_set(session, name, "", error); /* a new custom setting, or none */
     if (settings[i].initial == NULL) {
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "parameter \"%s\" cannot be reset", settings[i].name);

@@ -118,12 +118,14 @@ enum status sql_command_show_tables(struct sql_command *command) {
     struct sql_catalog_names names;
     sql_transaction(&session->context);
     TRY(sql_catalog_list(&session->context.catalog, command->arena, &names, command->error));
+    struct sql_catalog_view unvalidated = session->context.catalog;
+    unvalidated.loose = true; /* an object's kind never changes */
     for (size_t i = 0; i < names.count; i++) {
         if (names.items[i].what.index_id != 0 || names.items[i].schema[0] == '\0') continue;
-        struct sql_table table = {0};
-        TRY(sql_catalog_read_uncached(session->context.txn, names.items[i].what.table_id,
-                                      command->arena, &table, command->error));
-        if (!sql_is_relation(&table)) continue;
+        struct sql_catalog_ids id = {&names.items[i].what.table_id, 1};
+        struct sql_catalog_tables found = {0};
+        TRY(sql_catalog_read_some(&unvalidated, id, command->arena, &found, command->error));
+        if (found.count == 0 || !sql_is_relation(found.items[0])) continue;
         const char **row = add_row(&rows);
         row[0] = names.items[i].schema;
         row[1] = names.items[i].name;

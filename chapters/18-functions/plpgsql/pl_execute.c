@@ -300,7 +300,7 @@ void pl_frame_init(struct pl_frame *frame, struct pl_function *function,
 
 enum status pl_run(struct pl_frame *frame) {
     const struct pl_program *program = &frame->function->program;
-    if (program->result == PL_OUTPUTS) TRY(pl_begin_outputs(frame));
+    if (program->result == PL_OUTPUTS || program->has_result_variable) TRY(pl_begin_outputs(frame));
     enum status status = execute(frame, program->block);
     if (status == STATUS_OK && program->result == PL_OUTPUTS)
         status = pl_end_outputs(frame);

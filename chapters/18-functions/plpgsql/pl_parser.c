@@ -303,6 +303,22 @@ static void declare_outputs(struct pl_parser *pl) {
     }
 }
 
+/* $0 has the type of the result. It gets a slot only if the body uses it. */
+static void declare_result_variable(struct pl_parser *pl) {
+    const RoutineDescriptor *routine = pl->program->routine;
+    if (routine->id == 0 || routine->n_outputs > 0 || !strstr(routine->body, "$0")) return;
+    struct sql_lexer lexer = pl->sql.lexer;
+    struct sql_token token;
+    struct sql_error ignored;
+    do {
+        if (sql_lexer_next(&lexer, &token, &ignored) != STATUS_OK || token.kind == TOKEN_END)
+            return;
+    } while (token.kind != TOKEN_PARAM || token.integer != 0);
+    RoutineArgument result = {.type_oid = routine->result_oid};
+    pl_declare(pl, "$0", routine->name)->output = arena_dup(pl->sql.arena, &result, sizeof result);
+    pl->program->has_result_variable = true;
+}
+
 static void declare_implicit(struct pl_parser *pl) {
     static const char *const of_triggers[] = {
         "new",      "old",        "tg_name",       "tg_when",         "tg_level", "tg_op",
@@ -332,6 +348,7 @@ static void parse_options(struct pl_parser *pl) {
 
 static const struct pl_statement *parse_plpgsql(struct pl_parser *pl) {
     declare_outputs(pl);
+    declare_result_variable(pl);
     parse_options(pl);
     if (!pl_at(pl, " << declare begin ")) parser_syntax_error(&pl->sql);
     const struct pl_statement *block = pl_parse_statement(pl);

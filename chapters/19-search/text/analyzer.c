@@ -69,17 +69,23 @@ static int compare_stop_word(const void *word, const void *entry) {
     return strcmp(word, *(const char *const *)entry);
 }
 
+struct slice analyzer_lexeme(struct analyzer *analyzer, struct slice text) {
+    struct slice word = lower(text, &analyzer->lowered);
+    if (!analyzer->is_english || text.len > STEMMED_MAX_BYTES) return word;
+    if (bsearch(word.data, stop_words, ARRAY_LEN(stop_words), sizeof *stop_words,
+                compare_stop_word))
+        return SLICE_EMPTY;
+    return slice_of(word.data, stemmer_stem(analyzer->lowered.data, word.len));
+}
+
 bool analyzer_next(struct analyzer *analyzer, struct text_token *token, struct slice *lexeme) {
     *lexeme = SLICE_EMPTY;
     if (!tokenizer_next(&analyzer->tokenizer, token)) return false;
     if (token->kind < TOKEN_WORD || token->text.len > SQL_LEXEME_MAX_BYTES) return true;
-    struct slice word = lower(token->text, &analyzer->lowered);
+    struct slice word = token->kind == TOKEN_WORD ? analyzer_lexeme(analyzer, token->text)
+                                                  : lower(token->text, &analyzer->lowered);
     analyzer->position++;
-    if (!analyzer->is_english || token->kind != TOKEN_WORD || token->text.len > STEMMED_MAX_BYTES)
-        *lexeme = word.len <= SQL_LEXEME_MAX_BYTES ? word : SLICE_EMPTY;
-    else if (!bsearch(word.data, stop_words, ARRAY_LEN(stop_words), sizeof *stop_words,
-                      compare_stop_word))
-        *lexeme = slice_of(word.data, stemmer_stem(analyzer->lowered.data, word.len));
+    if (word.len <= SQL_LEXEME_MAX_BYTES) *lexeme = word;
     return pace_step(arena_pace(analyzer->arena), STEPS_PER_WORD);
 }
 

@@ -25,6 +25,8 @@ void analyzer_start(struct analyzer *analyzer, struct slice text);
 /* `lexeme` is valid until the next call. It is empty for a stop word, and for a token that is not
  * searchable or is too long. False at the end, or when the pace is stopped. */
 bool analyzer_next(struct analyzer *analyzer, struct text_token *token, struct slice *lexeme);
+/* The same for a text that is taken as one word. */
+struct slice analyzer_lexeme(struct analyzer *analyzer, struct slice text);
 
 /* to_tsvector of a text, or of all strings in a JSON text. */
 enum status analyze_document(struct analyzer *analyzer, struct slice text, bool is_json,

@@ -4,6 +4,7 @@
 #include "matcher.h"
 #include "rank.h"
 #include "sql_array.h"
+#include "sql_datetime.h"
 #include "sql_object.h"
 #include "sql_registry.h"
 #include "trigram.h"
@@ -55,6 +56,25 @@ SCALAR(to_vector) {
     enum status status = open_analyzer(context, args, context->arena, &analyzer, error);
     if (status == STATUS_OK)
         status = analyze_document(&analyzer, document->text, is_json, &out->text, error);
+    analyzer_close(&analyzer);
+    return status;
+}
+
+/* (dictionary, word). Each configuration has one dictionary for words. */
+SCALAR(lexize) {
+    bool stems = sql_is_among(args[0].text, " english_stem pg_catalog.english_stem ");
+    if (!stems && !sql_is_among(args[0].text, " simple pg_catalog.simple "))
+        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
+                             "text search dictionary \"%s\" does not exist",
+                             arena_string(context->arena, args[0].text));
+    if (args[1].text.len > SQL_LEXEME_MAX_BYTES)
+        return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                             "a word can have at most %d bytes", SQL_LEXEME_MAX_BYTES);
+    struct analyzer analyzer;
+    analyzer_open(&analyzer, context->arena, slice_of_string(stems ? "english" : "simple"));
+    struct sql_datum lexeme = sql_datum_text(SQL_TEXT, analyzer_lexeme(&analyzer, args[1].text));
+    struct sql_array array = sql_array_of(SQL_TEXT, &lexeme, lexeme.text.len > 0);
+    enum status status = sql_array_close(context->arena, &array, out, error);
     analyzer_close(&analyzer);
     return status;
 }
@@ -397,6 +417,7 @@ static const struct sql_function functions[] = {
     CONFIGURED_ROWS("plainto_tsquery", SQL_TSQUERY, plain_query, SQL_TEXT),
     CONFIGURED_ROWS("phraseto_tsquery", SQL_TSQUERY, phrase_query, SQL_TEXT),
     CONFIGURED_ROWS("websearch_to_tsquery", SQL_TSQUERY, web_query, SQL_TEXT),
+    LEVEL_7_ROW("ts_lexize", SQL_ARRAY(SQL_TEXT), (SQL_TEXT, SQL_TEXT), .scalar = lexize),
     {"get_current_ts_config", SQL_REGCONFIG, .scalar = current_configuration,
      .volatility = SQL_STABLE, .level = FEATURE_LEVEL_3},
 

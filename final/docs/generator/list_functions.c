@@ -90,6 +90,8 @@ int main(void) {
         for (size_t i = 0; i < table->count; i++)
             print_function(category_of(table), &table->functions[i]);
     }
+    /* The binder replaces this call by the view, so the registry has no row for it. */
+    printf("%s\tpg_show_all_settings\t\tsetof pg_settings\n", category_of(&sql_functions_session));
     const struct sql_aggregate *aggregate;
     for (size_t i = 0; (aggregate = sql_aggregate_at(i)) != NULL; i++)
         print_aggregate(aggregate);

@@ -183,7 +183,7 @@ class Graphs:
         target, cascade = self.any(KINDS), self.pick(["", " CASCADE"])
         letter = bare(target)[0]
         return self.one_of(
-            *[lambda: f"ALTER {KINDS[letter].replace('DOMAIN', 'TYPE')} {target} RENAME TO {self.name(letter)}"] * 3,
+            *[lambda: f"ALTER {KINDS[letter]} {target} RENAME TO {self.name(letter)}"] * 3,
             *[lambda: f"ALTER {KINDS[bare(moved := self.any('tvmqefghwo'))[0]]} {moved} "
                       f"SET SCHEMA {self.schema()}"] * 2,
             *[lambda: f"DROP {KINDS[letter]} {target}{cascade}"] * 2,
