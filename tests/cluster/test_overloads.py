@@ -1,7 +1,7 @@
-"""Stored functions with the names of built-in ones, beyond tests/sql/scripts/functions/overloads.sql."""
+"""Functions that share a name, beyond overloads.sql and resolution.sql in tests/sql/scripts/functions."""
 import time
 
-from cairntest.check import equal, fails, test
+from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster, until
 from test_basic import metric
 
@@ -30,9 +30,100 @@ def a_function_in_an_index_calls_only_built_in_functions():
         equal("2", other.query("SELECT plain(4)").value)
         session.run(OWN_SQRT)
         until("the other node finds the function", lambda: other.query("SELECT plain(4)").value == "-4")
-        equal([("2", "-4")], session.query("SELECT indexed(n), plain(n) FROM t WHERE indexed(n) = 2").rows)
+        # Outside the index the function calls the new one, so queries no longer use the index.
+        query = "SELECT indexed(n), plain(n) FROM t WHERE indexed(n) = -4"
+        session.run("SET enable_seqscan = off")
+        equal([("-4", "-4")], session.query(query).rows)
         fails("0A000", lambda: session.run("CREATE INDEX ON t (plain(n))"))
-        session.run("CREATE INDEX ON t (n, indexed(n))")
+        session.run("CREATE TABLE copied (LIKE t INCLUDING ALL); ALTER TABLE t ALTER n TYPE int USING n + 5")
+        session.run("INSERT INTO t VALUES (16), (25); DELETE FROM t WHERE n = 25; REINDEX TABLE t")
+        session.run("DROP FUNCTION public.sqrt(int)")
+        within(str(session.query(f"EXPLAIN {query}").rows), "t_indexed_idx")
+        equal([("9",), ("16",)], session.query("SELECT n FROM t WHERE indexed(n) > 0 ORDER BY n").rows)
+        equal(0, *cluster.cairn("check"))
+
+
+@test
+def no_index_or_overload_changes_the_function_of_another_role():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run(f"""CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest; {OWN_SQRT};
+            CREATE FUNCTION masked(n int) RETURNS float8 IMMUTABLE LANGUAGE sql AS 'SELECT sqrt(n)';
+            CREATE FUNCTION static() RETURNS float8 LANGUAGE sql AS 'SELECT cbrt(8)';
+            CREATE FUNCTION dynamic(OUT r float8) LANGUAGE plpgsql AS $$BEGIN EXECUTE 'SELECT cbrt(8)' INTO r; END$$""")
+        session.run("""SET ROLE guest; CREATE FUNCTION cbrt(int) RETURNS int RETURN 0; CREATE TEMP TABLE mine (n int);
+            SET search_path = ''; CREATE INDEX ON mine (public.masked(n)); RESET search_path""")
+        equal([("-4", "2", "2", "0")], session.query("SELECT masked(4), static(), dynamic(), cbrt(8)").rows)
+
+
+@test
+def only_a_trusted_owner_adds_a_better_match():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest; CREATE SCHEMA late AUTHORIZATION guest;
+            CREATE FUNCTION f(bigint) RETURNS text RETURN 'admin'; SET search_path = public, late; SET ROLE guest;
+            CREATE FUNCTION late.f(int) RETURNS text RETURN 'guest';
+            CREATE FUNCTION late.g(bigint) RETURNS text RETURN 'wide'; CREATE FUNCTION late.g(int) RETURNS text RETURN 'narrow';
+            CREATE FUNCTION similarity(text, text) RETURNS int RETURN 7; CREATE TABLE "f()2" (n int)""")
+        for statement in ["CREATE FUNCTION f(int) RETURNS int RETURN 0", "ALTER FUNCTION late.f SET SCHEMA public",
+                          "ALTER FUNCTION similarity RENAME TO f"]:
+            fails("42501", lambda: session.run(statement))
+        query = "SELECT f(1), g(1), similarity('a', 'a')"
+        equal([("guest", "narrow", "7")], session.query(query).rows)
+        session.run("RESET ROLE; CREATE FUNCTION f(date) RETURNS int RETURN 0; REVOKE ALL ON FUNCTION f(date) FROM PUBLIC")
+        equal([("admin", "narrow", "1")], session.query(query).rows)
+        equal("admin", session.run("SET ROLE guest; SELECT public.f(1)")[1].value)
+        fails("42501", lambda: session.run("SELECT f(current_date)"))
+
+
+@test
+def on_conflict_finds_an_index_that_is_older_than_an_overload():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE FUNCTION folded(s varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(s)';
+            CREATE TABLE t (s varchar); CREATE UNIQUE INDEX ON t (lower(s)); INSERT INTO t VALUES ('a');
+            CREATE TABLE u (s varchar); CREATE UNIQUE INDEX ON u (folded(s)); INSERT INTO u VALUES ('a');
+            CREATE FUNCTION lower(varchar) RETURNS text IMMUTABLE RETURN 'own';
+            CREATE TABLE v (s varchar); CREATE UNIQUE INDEX ON v (lower(s)); INSERT INTO v VALUES ('a')""")
+        for table, key, rows in [("t", "lower", [("b",)]), ("u", "folded", [("b",)]), ("v", "lower", [])]:
+            insert = f"INSERT INTO {table} VALUES ('A'), ('b') ON CONFLICT ({key}(s)) DO NOTHING RETURNING s"
+            equal(rows, session.query(insert).rows)
+
+
+@test
+def overloads_are_created_from_several_nodes_up_to_the_limit():
+    def create(count):
+        return f"CREATE FUNCTION f({', '.join(['int'] * count)}) RETURNS int RETURN {count}"
+
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as session, cluster[2].connect() as other:
+        for count in range(31):
+            session.run(create(count))
+            equal(str(count), other.query(f"SELECT f({', '.join('0' * count)})").value)
+        other.run("BEGIN; SELECT count(*) FROM pg_class WHERE false; SELECT cluster_logical_timestamp()")
+        session.run(create(31))
+        fails("42723", lambda: other.run(create(31)))
+        fails("54000", lambda: session.run(create(32)))
+
+
+@test
+def a_function_finds_overloads_that_are_created_after_it():
+    overloads = [f"CREATE FUNCTION f({type}) RETURNS text RETURN '{type}'" for type in ("bigint", "int")]
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("SET check_function_bodies = off; CREATE FUNCTION early(v text = public.f(1)) RETURNS text RETURN v")
+        session.run(";".join(overloads + ["CREATE FUNCTION late() RETURNS text RETURN f(1)"]))
+        equal([("int", "int")], session.query("SELECT early(), late()").rows)
+        equal("v text DEFAULT public.f(1)", session.query("SELECT pg_get_function_arguments('early'::regproc)").value)
+        session.run(";".join(["DROP FUNCTION f(int), f(bigint)", *reversed(overloads)]))
+        equal([("int", "int")], session.query("SELECT early(), late()").rows)
+        fails("0A000", lambda: session.run("CREATE VIEW v AS SELECT 'f(bigint)'::regprocedure"))
+
+
+@test
+def overloads_names_and_new_winners_need_level_7():
+    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE FUNCTION f(n int) RETURNS int RETURN n; CREATE FUNCTION pi() RETURNS int RETURN 3;
+            CREATE FUNCTION similarity(text, text) RETURNS int RETURN 7; SET search_path = public, pg_catalog""")
+        for statement in ["CREATE FUNCTION f() RETURNS int RETURN 0", "ALTER FUNCTION public.pi RENAME TO f",
+                          "SELECT f(n => 1)", "SELECT make_interval()"]:
+            fails("0A000", lambda: session.run(statement))
+        equal([("t", "1", "1 day")], session.query("SELECT pi() > 3, similarity('a', 'a'), make_interval(days => 1)").rows)
 
 
 @test

@@ -1,8 +1,8 @@
 """What can be shown without an old binary: directories that the releases wrote, and their command lines."""
 from cairntest.check import equal, test, within
 from cairntest.processes import until
-from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, NEWEST, cairn, check_keys, cluster_of, expected,
-                      fingerprint, for_later_releases, levels, run_checks, unpack)
+from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, NEWEST, cairn, check_keys,
+                      cluster_of, expected, fingerprint, for_later_releases, levels, run_checks, unpack)
 
 
 @for_later_releases
@@ -31,6 +31,27 @@ def a_cluster_of_level_n_is_upgraded(release, level):
         cluster.flags.append(f"--max-feature-level={level}")
         equal(1, cluster[3].start().await_end())
         within(cluster[3].log_tail(), f"has the format of feature level {NEWEST}")
+
+
+@test
+def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
+    """Each new function would make the stored calls ambiguous, or match them better."""
+    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6:
+        with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
+            cairn(cluster, 0, "cluster", "upgrade")
+            with cluster[1].connect(database="diary") as sql:
+                sql.run("CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE RETURN 1000")
+                sql.run("CREATE TABLE copied (LIKE posts INCLUDING ALL)")
+                for table in "posts", "copied":
+                    equal("0", sql.query(f"INSERT INTO {table} (id) VALUES (99) RETURNING edits").value)
+                if release != LEVEL_3:
+                    equal("300", sql.query("SELECT best()").value)
+                if release == LEVEL_6:
+                    sql.run("""CREATE FUNCTION own.sqrt(int, int DEFAULT 0) RETURNS int RETURN 0;
+                        CREATE FUNCTION first_of(int[]) RETURNS int RETURN 0""")
+                    equal([("104", "213")], sql.query("SELECT stored, own.bound_root(4) FROM own.both_roots").rows)
+                    equal("14", sql.query("SELECT sum(first_of) FROM square_view").value)
+            cairn(cluster, 0, "check")
 
 
 @for_later_releases

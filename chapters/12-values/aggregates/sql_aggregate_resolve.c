@@ -1,5 +1,6 @@
 /* sql_aggregate_resolve.c - which aggregate a call means. */
 #include "sql_aggregate_internal.h"
+#include "sql_candidates.h"
 #include "sql_expect.h"
 
 static const struct sql_aggregate_table *const tables[] = {
@@ -52,27 +53,43 @@ static bool fits_known_types(const struct sql_aggregate *aggregate, const enum s
 
 /* PostgreSQL resolves aggregates as it resolves functions: so those of this name are shown as
  * functions. */
-enum status sql_resolve_aggregate(struct slice name, const enum sql_type *args, uint32_t arg_count,
-                                  bool star, int position, const struct sql_aggregate **out,
-                                  enum sql_type *arg_types, enum sql_type *result,
-                                  struct sql_error *error) {
-    enum { SAME_NAME_MAX = 32 };
-    struct sql_function functions[SAME_NAME_MAX] = {0};
-    const struct sql_aggregate *shown[SAME_NAME_MAX];
+static size_t list_forms(struct slice name, const enum sql_type *args, uint32_t arg_count,
+                         struct sql_function *functions, const struct sql_aggregate **shown) {
     size_t count = 0;
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
             const struct sql_aggregate *aggregate = &tables[t]->aggregates[i];
             if (!slice_equal(name, slice_of_string(aggregate->name))) continue;
             if (aggregate->level > 0 && !fits_known_types(aggregate, args, arg_count)) continue;
-            SQL_EXPECT(count < SAME_NAME_MAX, error);
-            functions[count].name = aggregate->name;
-            functions[count].result = aggregate->result;
-            functions[count].arg_count = aggregate->arg_count;
+            if (!EXPECTED(count < SQL_AGGREGATE_FORMS_MAX)) break;
+            functions[count] = (struct sql_function){.name = aggregate->name,
+                                                     .result = aggregate->result,
+                                                     .arg_count = aggregate->arg_count,
+                                                     .level = aggregate->level};
             memcpy(functions[count].args, aggregate->args, sizeof aggregate->args);
             shown[count++] = aggregate;
         }
     }
+    return count;
+}
+
+void sql_collect_aggregates(struct slice name, const enum sql_type *args, uint32_t arg_count,
+                            struct sql_function forms[SQL_AGGREGATE_FORMS_MAX],
+                            struct sql_candidates *out) {
+    const struct sql_aggregate *shown[SQL_AGGREGATE_FORMS_MAX];
+    const struct sql_function_table table = {forms,
+                                             list_forms(name, args, arg_count, forms, shown)};
+    const struct sql_function_table end = {NULL, 0}, *const both[] = {&table, &end};
+    sql_collect_functions(both, name, args, arg_count, out);
+}
+
+enum status sql_resolve_aggregate(struct slice name, const enum sql_type *args, uint32_t arg_count,
+                                  bool star, int position, const struct sql_aggregate **out,
+                                  enum sql_type *arg_types, enum sql_type *result,
+                                  struct sql_error *error) {
+    struct sql_function functions[SQL_AGGREGATE_FORMS_MAX];
+    const struct sql_aggregate *shown[SQL_AGGREGATE_FORMS_MAX];
+    size_t count = list_forms(name, args, arg_count, functions, shown);
     if (arg_count == 0 && !star && slice_equal(name, SLICE_LITERAL("count"))) {
         return sql_error_set_at(error, position, SQLSTATE_WRONG_OBJECT_TYPE,
                                 "count(*) must be used to call a parameterless aggregate function");

@@ -2,13 +2,14 @@
  *
  * The steps are those of "Operator Type Resolution" (10.2), "Function Type Resolution" (10.3) and
  * "UNION, CASE, and Related Constructs" (10.5), in their order. */
+#include "sql_candidates.h"
 #include "sql_datetime.h"
 #include "sql_expect.h"
 #include "sql_registry.h"
 
 /* Functions that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
 static const char left_out[] =
-    " array_fill cube daterange inet_client_addr inet_server_addr "
+    " cube daterange inet_client_addr inet_server_addr "
     "inet_server_port int4range int8range json_populate_record json_populate_recordset "
     "json_strip_nulls jsonb_contains jsonb_exists jsonb_exists_all jsonb_exists_any "
     "jsonb_path_exists_tz jsonb_path_match_tz jsonb_path_query_tz jsonb_path_query_array_tz "
@@ -18,17 +19,10 @@ static const char left_out[] =
     "pg_postmaster_start_time pg_size_bytes "
     "plainto_tsquery point rollup setseed timeofday to_number to_tsquery to_tsvector ts_rank "
     "tsrange tstzrange txid_current websearch_to_tsquery "
-    "json_to_tsvector jsonb_to_tsvector querytree ts_debug ts_lexize ts_parse ts_rewrite ts_stat "
+    "json_to_tsvector jsonb_to_tsvector querytree ts_debug ts_parse ts_rewrite ts_stat "
     "ts_token_type strict_word_similarity word_similarity "
     "gen_random_bytes hmac pgp_sym_decrypt pgp_sym_encrypt "
     "uuid_generate_v1 uuid_generate_v1mc uuid_generate_v3 uuid_generate_v5 ";
-
-enum { CANDIDATES_MAX = 64 };
-
-struct candidates {
-    const struct sql_function *items[CANDIDATES_MAX];
-    uint32_t count;
-};
 
 /* ---- candidates ----------------------------------------------------------------------------- */
 
@@ -56,11 +50,6 @@ static bool takes(const struct sql_function *function, uint32_t arg_count) {
     return function->arg_count == arg_count;
 }
 
-static enum sql_type arg_of(const struct sql_function *function, uint32_t i) {
-    uint32_t last = function->arg_count - 1u;
-    return function->args[function->variadic && i > last ? last : i];
-}
-
 static bool is_any_array(enum sql_type declared) {
     return declared == SQL_ANYARRAY || declared == SQL_ANYCOMPATIBLEARRAY;
 }
@@ -71,7 +60,7 @@ static bool settle_element(const struct sql_function *function, const enum sql_t
                            uint32_t arg_count, enum sql_type *out) {
     *out = SQL_UNKNOWN;
     for (uint32_t i = 0; i < arg_count; i++) {
-        enum sql_type declared = arg_of(function, i);
+        enum sql_type declared = sql_parameter_type(function, i);
         enum sql_type types[2] = {*out, args[i]};
         if (declared <= SQL_ANY || args[i] == SQL_UNKNOWN) continue;
         if (sql_type_is_array(args[i]) ? declared == SQL_ANYNONARRAY : is_any_array(declared))
@@ -99,7 +88,8 @@ static bool reachable(const struct sql_function *function, const enum sql_type *
                       uint32_t arg_count) {
     if (lacks_bit_string(function, args, arg_count)) return false;
     for (uint32_t i = 0; i < arg_count; i++) {
-        if (!sql_can_cast(args[i], arg_of(function, i), SQL_CAST_IMPLICIT)) return false;
+        if (!sql_can_cast(args[i], sql_parameter_type(function, i), SQL_CAST_IMPLICIT))
+            return false;
     }
     enum sql_type element;
     if (!settle_element(function, args, arg_count, &element)) return false;
@@ -109,7 +99,7 @@ static bool reachable(const struct sql_function *function, const enum sql_type *
 static bool exact(const struct sql_function *function, const enum sql_type *args,
                   uint32_t arg_count) {
     for (uint32_t i = 0; i < arg_count; i++) {
-        if (arg_of(function, i) != args[i]) return false;
+        if (sql_parameter_type(function, i) != args[i]) return false;
     }
     return !function->variadic;
 }
@@ -117,7 +107,7 @@ static bool exact(const struct sql_function *function, const enum sql_type *args
 /* Collects what could be called; returns the exact match alone if there is one. */
 static const struct sql_function *collect(const struct sql_function_table *const *tables,
                                           struct slice name, const enum sql_type *args,
-                                          uint32_t arg_count, struct candidates *out) {
+                                          uint32_t arg_count, struct sql_candidates *out) {
     out->count = 0;
     for (size_t t = 0; tables[t]->functions != NULL; t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
@@ -125,14 +115,30 @@ static const struct sql_function *collect(const struct sql_function_table *const
             if (!is_named(function->name, name) || !takes(function, arg_count)) continue;
             if (exact(function, args, arg_count)) return function;
             if (!reachable(function, args, arg_count)) continue;
-            if (!EXPECTED(out->count < CANDIDATES_MAX)) return NULL;
+            if (!EXPECTED(out->count < SQL_CANDIDATES_MAX)) return NULL;
             out->items[out->count++] = function;
         }
     }
     return NULL;
 }
 
+void sql_collect_functions(const struct sql_function_table *const *tables, struct slice name,
+                           const enum sql_type *args, uint32_t arg_count,
+                           struct sql_candidates *out) {
+    out->count = 0;
+    const struct sql_function *found =
+        is_operator_name(name) ? NULL : collect(tables, name, args, arg_count, out);
+    if (found == NULL) return;
+    out->items[0] = found;
+    out->count = 1;
+}
+
 /* ---- choosing ------------------------------------------------------------------------------- */
+
+/* A domain has the category of its base type, but does not match it and is never preferred. */
+static bool takes_domain(const struct sql_function *function, uint32_t i) {
+    return function->parameters && function->parameters[i].domain != 0;
+}
 
 static bool preferred_in(char category, enum sql_type type) {
     const struct sql_type_info *info = sql_type_info(type);
@@ -141,15 +147,15 @@ static bool preferred_in(char category, enum sql_type type) {
 
 /* 10.3 step 4c and 4d: keep those with the most exact matches; then with the most exact or
  * preferred ones of the input's category. */
-static void keep_best_matches(struct candidates *c, const enum sql_type *args, uint32_t arg_count,
-                              bool count_preferred) {
+static void keep_best_matches(struct sql_candidates *c, const enum sql_type *args,
+                              uint32_t arg_count, bool count_preferred) {
     uint32_t best = 0;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < c->count; i++) {
         uint32_t matches = 0;
         for (uint32_t a = 0; a < arg_count; a++) {
-            if (args[a] == SQL_UNKNOWN) continue;
-            enum sql_type type = arg_of(c->items[i], a);
+            if (args[a] == SQL_UNKNOWN || takes_domain(c->items[i], a)) continue;
+            enum sql_type type = sql_parameter_type(c->items[i], a);
             bool preferred =
                 count_preferred && preferred_in(sql_type_info(args[a])->category, type);
             matches += type == args[a] || preferred;
@@ -165,20 +171,21 @@ static void keep_best_matches(struct candidates *c, const enum sql_type *args, u
 
 /* Step 4e: the category for an unknown literal. String if any candidate takes it, else the one that
  * all agree on. */
-static bool category_of_slot(const struct candidates *c, uint32_t arg, char *category,
+static bool category_of_slot(const struct sql_candidates *c, uint32_t arg, char *category,
                              bool *has_preferred) {
     bool conflict = false;
     *category = 0;
     for (uint32_t i = 0; i < c->count; i++) {
-        const struct sql_type_info *info = sql_type_info(arg_of(c->items[i], arg));
+        const struct sql_type_info *info = sql_type_info(sql_parameter_type(c->items[i], arg));
+        bool preferred = info->preferred && !takes_domain(c->items[i], arg);
         if (*category == 0) {
             *category = info->category;
-            *has_preferred = info->preferred;
+            *has_preferred = preferred;
         } else if (*category == info->category) {
-            *has_preferred |= info->preferred;
+            *has_preferred |= preferred;
         } else if (info->category == 'S') {
             *category = 'S';
-            *has_preferred = info->preferred;
+            *has_preferred = preferred;
         } else {
             conflict = true;
         }
@@ -186,7 +193,8 @@ static bool category_of_slot(const struct candidates *c, uint32_t arg, char *cat
     return !conflict || *category == 'S';
 }
 
-static void keep_by_category(struct candidates *c, const enum sql_type *args, uint32_t arg_count) {
+static void keep_by_category(struct sql_candidates *c, const enum sql_type *args,
+                             uint32_t arg_count) {
     char category[SQL_FUNCTION_ARGS_MAX];
     bool has_preferred[SQL_FUNCTION_ARGS_MAX];
     for (uint32_t a = 0; a < arg_count; a++) {
@@ -194,13 +202,14 @@ static void keep_by_category(struct candidates *c, const enum sql_type *args, ui
             return;
         }
     }
-    struct candidates kept = {.count = 0};
+    struct sql_candidates kept = {.count = 0};
     for (uint32_t i = 0; i < c->count; i++) {
         bool keep = true;
         for (uint32_t a = 0; a < arg_count && keep; a++) {
             if (args[a] != SQL_UNKNOWN) continue;
-            const struct sql_type_info *info = sql_type_info(arg_of(c->items[i], a));
-            keep = info->category == category[a] && (!has_preferred[a] || info->preferred);
+            const struct sql_type_info *info = sql_type_info(sql_parameter_type(c->items[i], a));
+            bool preferred = info->preferred && !takes_domain(c->items[i], a);
+            keep = info->category == category[a] && (!has_preferred[a] || preferred);
         }
         if (keep) kept.items[kept.count++] = c->items[i];
     }
@@ -208,7 +217,7 @@ static void keep_by_category(struct candidates *c, const enum sql_type *args, ui
 }
 
 /* Step 4f: if all known types are the same, take the unknown ones as that type too. */
-static void keep_by_known_type(struct candidates *c, const enum sql_type *args,
+static void keep_by_known_type(struct sql_candidates *c, const enum sql_type *args,
                                uint32_t arg_count) {
     enum sql_type known = SQL_UNKNOWN;
     for (uint32_t a = 0; a < arg_count; a++) {
@@ -231,10 +240,7 @@ static void keep_by_known_type(struct candidates *c, const enum sql_type *args,
     c->count = 1;
 }
 
-static void choose(struct candidates *c, struct slice name, const enum sql_type *args,
-                   uint32_t arg_count) {
-    /* PostgreSQL has this for addresses, too, so that a literal alone does not decide. */
-    if (slice_equal(name, SLICE_LITERAL("trunc")) && args[0] == SQL_UNKNOWN) return;
+void sql_rank_candidates(struct sql_candidates *c, const enum sql_type *args, uint32_t arg_count) {
     bool has_unknown = false;
     for (uint32_t a = 0; a < arg_count; a++)
         has_unknown |= args[a] == SQL_UNKNOWN;
@@ -242,6 +248,13 @@ static void choose(struct candidates *c, struct slice name, const enum sql_type 
     if (c->count > 1) keep_best_matches(c, args, arg_count, true);
     if (c->count > 1 && has_unknown) keep_by_category(c, args, arg_count);
     if (c->count > 1 && has_unknown) keep_by_known_type(c, args, arg_count);
+}
+
+static void choose(struct sql_candidates *c, struct slice name, const enum sql_type *args,
+                   uint32_t arg_count) {
+    /* PostgreSQL has this for addresses, too, so that a literal alone does not decide. */
+    if (slice_equal(name, SLICE_LITERAL("trunc")) && args[0] == SQL_UNKNOWN) return;
+    sql_rank_candidates(c, args, arg_count);
 }
 
 /* "any" takes the argument as it is. */
@@ -256,14 +269,14 @@ static enum status fill(const struct sql_function *function, const enum sql_type
     enum sql_type element;
     (void)settle_element(function, args, arg_count, &element);
     for (uint32_t i = 0; i < arg_count && element == SQL_UNKNOWN; i++) {
-        enum sql_type declared = arg_of(function, i);
+        enum sql_type declared = sql_parameter_type(function, i);
         if (declared == SQL_ANYELEMENT || declared == SQL_ANYARRAY)
             return sql_error_set(error, SQLSTATE_DATATYPE_MISMATCH,
                                  "could not determine polymorphic type because input has type "
                                  "unknown");
     }
     for (uint32_t i = 0; i < arg_count && sql_type_is_array(element); i++) {
-        if (is_any_array(arg_of(function, i)))
+        if (is_any_array(sql_parameter_type(function, i)))
             return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
                                  "could not find array type for data type %s",
                                  sql_type_info(element)->format_name);
@@ -272,7 +285,7 @@ static enum status fill(const struct sql_function *function, const enum sql_type
     out->function = function;
     out->result = actual_type(function->result, SQL_UNKNOWN, element);
     for (uint32_t i = 0; i < arg_count; i++)
-        out->arg_types[i] = actual_type(arg_of(function, i), args[i], element);
+        out->arg_types[i] = actual_type(sql_parameter_type(function, i), args[i], element);
     return STATUS_OK;
 }
 
@@ -312,7 +325,7 @@ enum status sql_resolve_operator(struct slice name, const enum sql_type *left, e
                                  int position, struct sql_resolved *out, struct sql_error *error) {
     enum sql_type args[2] = {left != NULL ? *left : right, right};
     uint32_t arg_count = left != NULL ? 2 : 1;
-    struct candidates c = {.count = 0};
+    struct sql_candidates c = {.count = 0};
     if (is_operator_name(name)) {
         /* 10.2 step 2a: an unknown side is first taken to be of the other side's type. */
         enum sql_type same[2] = {args[0] == SQL_UNKNOWN ? right : args[0],
@@ -346,20 +359,16 @@ static void print_types(const enum sql_type *args, uint32_t arg_count, char *out
 enum status sql_resolve_among(const struct sql_function_table *const *tables, struct slice name,
                               const enum sql_type *args, uint32_t arg_count, int position,
                               struct sql_resolved *out, struct sql_error *error) {
-    struct candidates c = {.count = 0};
+    struct sql_candidates c = {.count = 0};
     if (arg_count > SQL_FUNCTION_ARGS_MAX) {
         return sql_error_set_at(error, position, "54023",
                                 "cannot pass more than %d arguments to a function",
                                 SQL_FUNCTION_ARGS_MAX);
     }
-    const struct sql_function *found = NULL;
-    if (!is_operator_name(name)) found = collect(tables, name, args, arg_count, &c);
+    sql_collect_functions(tables, name, args, arg_count, &c);
     bool any = c.count > 0;
-    if (found == NULL) {
-        choose(&c, name, args, arg_count);
-        if (c.count == 1) found = c.items[0];
-    }
-    if (found != NULL) return fill(found, args, arg_count, out, error);
+    if (c.count > 1) choose(&c, name, args, arg_count);
+    if (c.count == 1) return fill(c.items[0], args, arg_count, out, error);
     if (!any && sql_is_among(name, left_out) && !sql_function_exists(name)) {
         return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "function %.*s is not supported", (int)name.len,

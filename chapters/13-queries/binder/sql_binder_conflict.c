@@ -74,6 +74,22 @@ static enum status by_columns(struct binder *binder, const struct ast_conflict *
                          "specification");
 }
 
+/* An index keeps its built-in function after a stored one has taken over such calls. */
+static enum status by_target(struct binder *binder, const struct ast_conflict *conflict,
+                             const struct sql_table *table, struct bound_conflict *out) {
+    binder->names_index = true;
+    struct binder before = *binder;
+    enum status status = by_columns(binder, conflict, table, out);
+    if (status == STATUS_INVALID && binder->build->may_overload) {
+        sql_error_clear(binder->error);
+        *binder = before;
+        binder->prefers_built_ins = true;
+        status = by_columns(binder, conflict, table, out);
+    }
+    binder->names_index = binder->prefers_built_ins = false;
+    return status;
+}
+
 static enum status by_constraint(struct binder *binder, const struct ast_conflict *conflict,
                                  const struct sql_table *table, struct bound_conflict *out) {
     for (uint32_t i = 0; i < table->index_count; i++) {
@@ -126,7 +142,7 @@ enum status bind_conflict(struct binder *binder, const struct ast_conflict *conf
     insert->conflict = out;
     out->update = conflict->update;
     if (conflict->target.count > 0) {
-        TRY(by_columns(binder, conflict, table, out));
+        TRY(by_target(binder, conflict, table, out));
     } else if (conflict->constraint != NULL) {
         bind_require(binder, table, SQL_PRIVILEGE_SELECT);
         TRY(by_constraint(binder, conflict, table, out));

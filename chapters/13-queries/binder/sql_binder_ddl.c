@@ -89,7 +89,7 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
     TRY(check_value(binder, def, column->type, &expr));
     column->sequence_id = find_object(written);
     if (column->sequence_id != 0) { /* by its OID: other sessions have other search paths */
-        column->default_text = sql_expr_text(binder->arena, written);
+        column->default_text = sql_expr_stored_text(binder->arena, written);
         return STATUS_OK;
     }
     /* DEFAULT NULL overrides the default of a domain. */

@@ -503,6 +503,9 @@ static enum status bind_inner(struct binder *binder, const struct ast_expr *expr
     case AST_GREATEST:
     case AST_LEAST:
         return bind_conditional(binder, expr, args, out);
+    case AST_NAMED:
+        *out = args[0];
+        return STATUS_OK;
     default:
         return bind_predicate(binder, expr, args, out);
     }

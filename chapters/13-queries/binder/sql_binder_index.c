@@ -5,7 +5,6 @@
 #include "sql_datetime.h"
 #include "sql_index_method.h"
 #include "sql_lexer.h"
-#include "sql_overload.h"
 #include "sql_parser.h"
 #include "sql_parts.h"
 #include "sql_routine.h"
@@ -57,7 +56,6 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
 
 /* What an index keeps must depend on the row alone. `what`: "index expression". */
 struct constancy {
-    const struct sql_build *build;
     const char *what;
     bool is_folded;                /* it has one value, like `a = NULL`, in every time zone */
     const struct sql_clock *clock; /* the session's; may be NULL */
@@ -85,7 +83,7 @@ static enum status check_zone(const struct constancy *constancy, const struct sq
 
 static enum status check_routine(const struct constancy *constancy, const struct sql_expr *call) {
     TRY(sql_routine_check_indexable(call, constancy->error));
-    if (!sql_overloads || !sql_overloads->are_called_by(constancy->build, sql_expr_routine(call)))
+    if (!((const struct stored_function *)call->call.function)->refuses_index)
         return check_zone(constancy, call);
     return sql_error_set(constancy->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "function %s is not supported in an index, because it calls a stored "
@@ -117,10 +115,8 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
 }
 
 static enum status check_constancy(struct binder *binder, struct sql_expr *expr, const char *what) {
-    struct constancy constancy = {.build = binder->build,
-                                  .what = what,
-                                  .clock = binder->build->clock,
-                                  .error = binder->error};
+    struct constancy constancy = {
+        .what = what, .clock = binder->build->clock, .error = binder->error};
     constancy.is_folded =
         sql_expr_fold(binder->arena, sql_expr_copy(binder->arena, expr))->kind == SQL_EXPR_CONST;
     (void)sql_expr_walk(expr, is_constant_part, &constancy);

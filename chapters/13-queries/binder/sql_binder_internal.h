@@ -6,7 +6,7 @@
 #include "sql_binder.h"
 #include "sql_build_internal.h"
 #include "sql_domain.h"
-#include "sql_routine.h"
+#include "sql_overload.h"
 
 /* ---- scopes: what names may refer to -------------------------------------------------------- */
 
@@ -66,6 +66,8 @@ struct binder {
     uint32_t routine_count;
     const RoutineDescriptor *default_of; /* whose default argument is being bound, or NULL */
     bool calls_volatile_routine;
+    bool names_index;       /* the expression is not evaluated, but compared with an index's */
+    bool prefers_built_ins; /* as a pinned text does (sql_overload.h) */
     struct sql_build *build;
     struct arena *arena;
     const struct sql_catalog *catalog;
@@ -163,8 +165,7 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
 
 /* ---- stored functions and their variables: sql_binder_routine.c ------------------------------ */
 
-/* NOT_FOUND, which leaves the error alone, if the stored function does not take these arguments.
- * Without a descriptor, it is looked up by the call's name. */
+/* Builds a call of a stored function that fits it. Without a descriptor, it is a table's copy. */
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
                               const struct sql_table *descriptor, struct sql_expr **args,
                               struct sql_expr **out) MUST_CHECK;
@@ -173,19 +174,27 @@ struct stored_function {
     struct sql_function function;
     RoutineDescriptor routine;    /* with the actual types of this call */
     struct bound_column *columns; /* routine.n_columns of them */
+    bool refuses_index;           /* its body would call a stored function, and the call is new */
 };
-/* sql_binder_signature.c. Matches the arguments with the parameters. Replaces the polymorphic types
- * in `routine`, and leaves only the inputs in `args`. NOT_FOUND as above. */
+/* sql_binder_signature.c: the parameter for each argument, or NULL if the routine cannot take
+ * them. */
+struct sql_parameter *bind_fit(struct binder *binder, const struct ast_expr *call,
+                               const RoutineDescriptor *routine, struct sql_expr *const *args);
+/* Replaces the polymorphic types in stored->routine, and sets the function's parameters. `inputs`
+ * gets the arguments in the order of the input parameters, and stays NULL for omitted ones. */
 enum status bind_signature(struct binder *binder, const struct ast_expr *call,
-                           RoutineDescriptor *routine, struct sql_expr **args,
-                           size_t *count) MUST_CHECK;
+                           struct stored_function *stored, struct sql_expr **args,
+                           struct sql_expr **inputs) MUST_CHECK;
+/* The parameters of make_interval, the only built-in function whose parameters have names. */
+const RoutineDescriptor *bind_interval_signature(struct arena *arena);
+/* 42601 for a repeated name, or a positional argument after a named one. */
+enum status bind_check_argument_names(struct binder *binder,
+                                      const struct ast_expr *call) MUST_CHECK;
+enum call_failure { CALL_UNDEFINED, CALL_AMBIGUOUS, CALL_OF_OTHER_CLASS };
+enum status bind_refuse_call(struct binder *binder, const struct ast_expr *call,
+                             struct sql_expr *const *args, enum call_failure failure) MUST_CHECK;
 /* Sets the columns of a function that returns rows. */
 enum status bind_result_columns(struct binder *binder, struct stored_function *stored) MUST_CHECK;
-enum status bind_procedure_call(struct binder *binder, const struct ast_expr *call,
-                                struct sql_expr **args, struct sql_expr **out) MUST_CHECK;
-/* The copy that a call names, with its schema; or NULL. */
-RoutineDescriptor *bind_find_copy(RoutineDescriptor *const *copies, uint32_t count,
-                                  const struct ast_expr *call);
 /* sql_binder_expr.c: adds the schema to the name of a type or function, for the error message. */
 enum status bind_qualify(struct binder *binder, const char *schema, int position,
                          const char **name) MUST_CHECK;
@@ -193,6 +202,33 @@ enum status bind_qualify(struct binder *binder, const char *schema, int position
 enum status bind_find_call(struct binder *binder, const struct ast_expr *call, const char *name,
                            struct sql_expr **args, struct sql_call_options options,
                            struct sql_expr **out) MUST_CHECK;
+/* What a call means. Without a routine it is built-in, or there is no such function. */
+struct call_choice {
+    const RoutineDescriptor *routine;
+    const struct sql_table *descriptor; /* NULL for a table's copy */
+    bool is_ambiguous;
+};
+/* The choice for a call that is not pinned. */
+enum status bind_resolve_call(struct binder *binder, const struct ast_expr *call,
+                              struct sql_expr *const *args, bool prefers_built_ins,
+                              struct call_choice *out) MUST_CHECK;
+bool bind_has_user_schema(const struct ast_expr *call);
+/* Below feature level 6, these are built-in in every schema. */
+#define UUID_FUNCTIONS " gen_random_uuid uuid_generate_v4 "
+/* sql_binder_pin.c: is the text that is being bound from a descriptor? */
+bool bind_is_pinned(const struct binder *binder);
+/* The function whose default argument or RETURN body that text is, or NULL. */
+const RoutineDescriptor *bind_routine_of_text(const struct binder *binder);
+/* Replaces the call's schema, name and mark. */
+void bind_respell_call(struct arena *arena, struct sql_expansions *edits,
+                       const struct ast_expr *call, const char *name);
+/* The choice for a qualified call in such a text, or for one with a mark. */
+enum status bind_follow_pin(struct binder *binder, const struct ast_expr *call,
+                            struct sql_expr *const *args, struct call_choice *out) MUST_CHECK;
+/* sql_binder_shown.c: adds the call to expansions->shown if it has rivals. */
+enum status bind_note_shown(struct binder *binder, const struct ast_expr *call,
+                            struct sql_expr *const *args,
+                            const RoutineDescriptor *routine) MUST_CHECK;
 /* Releases up to 0.7 kept the schema of public.uuid_generate_v4() in a rule, but meant the built-in
  * function. Such a call gets the schema pg_catalog, unless the table has a copy of the function. */
 enum status bind_qualify_uuid_calls(struct arena *arena, const struct sql_table *table,

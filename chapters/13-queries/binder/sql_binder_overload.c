@@ -1,197 +1,360 @@
-/* sql_binder_overload.c - chooses between a built-in function and a stored one of the same name.
+/* sql_binder_overload.c - chooses the function that a call means (PostgreSQL 15, 10.3).
  *
- * The better match wins, as in PostgreSQL, and a tie goes to the built-in one. A stored text names
- * the schema of each stored function that it calls, so its other calls stay built-in. */
+ * 1. Collect the built-in functions, aggregates and casts of the name, and the stored functions in
+ *    all schemas of the search path. An exact match in pg_catalog needs no look at the catalog.
+ * 2. Fit: keep those that can take the arguments, by number, names, defaults and implicit casts.
+ * 3. Guard: drop those by which one role would capture the calls of another. PostgreSQL does not.
+ * 4. Rank by the types of the arguments. Of two equal signatures, the earlier schema wins.
+ * 5. Build the call according to the winner's kind.
+ *
+ * A text in a descriptor has been through this already, and names its winners (sql_binder_pin.c).
+ *
+ * Below feature level 7, the winners are those of release 0.8: one stored function competes, a
+ * domain counts as its base type, and a built-in function wins every tie. */
 #include "feature_level.h"
-#include "sql_aggregate.h"
-#include "sql_ast_walk.h"
 #include "sql_binder_internal.h"
+#include "sql_candidates.h"
 #include "sql_datetime.h"
-#include "sql_overload.h"
-#include "sql_parser.h"
-#include "sql_parts.h"
-#include "sql_registry.h"
 
-const struct sql_overload_ops *sql_overloads;
-
-/* Dumps qualify the functions of an extension with the schema in which it was installed. Below
- * feature level 6, the first two are built-in even if that schema has a function of their name. */
-#define UUID_FUNCTIONS " gen_random_uuid uuid_generate_v4 "
+/* Dumps qualify these with the schema in which their extension was installed. */
 #define EXTENSION_FUNCTIONS                                                                        \
-    UUID_FUNCTIONS "crypt digest gen_random_bytes gen_salt set_limit show_limit show_trgm "        \
-                   "similarity uuid_generate_v1 uuid_generate_v1mc "
+    " crypt digest gen_random_bytes gen_salt set_limit show_limit show_trgm similarity "           \
+    "uuid_generate_v1 uuid_generate_v1mc uuid_generate_v4 "
 
-static bool has_user_schema(const struct ast_expr *call) {
+struct candidate {
+    struct sql_function function;       /* first, because ranking returns its address */
+    const struct sql_table *descriptor; /* NULL: it is built-in */
+    uint32_t position;                  /* as in struct sql_overload */
+    enum sql_trust trust;
+};
+
+struct resolution {
+    struct binder *binder;
+    const struct ast_expr *call;
+    struct slice name;
+    struct sql_expr *const *args;
+    const enum sql_type *types;
+    uint32_t arg_count;
+    const struct sql_overload_ops *ops; /* NULL without a catalog */
+    bool is_level_7;
+    bool is_special;       /* the built-in candidate has no signature of its own */
+    bool built_in_decides; /* without stored functions, the call would have a meaning */
+    struct candidate *candidates;
+    size_t count;
+};
+
+static bool has_level(const struct binder *binder, uint32_t level) {
+    const struct sql_objects *objects = binder->build->objects;
+    return !objects || feature_enabled(objects->features, level);
+}
+
+bool bind_has_user_schema(const struct ast_expr *call) {
     return call->schema && strcmp(call->schema, "information_schema") != 0 &&
            strcmp(call->schema, "pg_catalog") != 0;
 }
 
-static bool is_level_6(const struct sql_build *build) {
-    return build->objects && feature_enabled(build->objects->features, FEATURE_LEVEL_6);
-}
-
-static enum status find_overload(struct binder *binder, const struct ast_expr *call,
-                                 const struct sql_table **out) {
-    binder->build->may_overload = true;
-    if (!sql_overloads || !is_level_6(binder->build)) return STATUS_NOT_FOUND;
-    return sql_overloads->find(binder->build, call, out, binder->error);
-}
-
-/* ---- calls without a schema ------------------------------------------------------------------ */
-
-/* The signature of the built-in function or aggregate that takes the arguments, if there is one. */
-static bool find_built_in(struct slice name, const enum sql_type *types, uint32_t count,
-                          struct sql_function *out) {
-    const struct sql_aggregate *aggregate;
-    struct sql_resolved call;
-    struct sql_error ignored;
-    if (!sql_aggregate_exists(name)) {
-        if (sql_resolve_function(name, types, count, 0, &call, &ignored) != STATUS_OK) return false;
-        *out = *call.function;
-        return true;
-    }
-    if (sql_resolve_aggregate(name, types, count, false, 0, &aggregate, call.arg_types,
-                              &call.result, &ignored) != STATUS_OK)
-        return false;
-    *out = (struct sql_function){.name = aggregate->name, .arg_count = aggregate->arg_count};
-    memcpy(out->args, aggregate->args, sizeof aggregate->args);
-    return true;
-}
-
-/* Then no other function matches better, and the catalog need not be asked. */
-static bool is_best_match(const struct sql_function *function, const enum sql_type *types,
-                          uint32_t count) {
-    for (uint32_t i = 0; i < count; i++)
-        if (function->args[i] != (types[i] == SQL_UNKNOWN ? SQL_TEXT : types[i])) return false;
-    return true;
-}
-
-/* NOT_FOUND unless a stored function matches better than a built-in one that takes the call. */
-static enum status bind_better_match(struct binder *binder, const struct ast_expr *call,
-                                     struct sql_expr **args, struct sql_expr **out) {
-    const struct sql_build *build = binder->build;
-    if (!call->is_plain_call || call->schema || build->stored_text ||
-        (build->variables && build->variables->is_stored))
-        return STATUS_NOT_FOUND;
-    struct slice name = slice_of_string(call->name);
-    enum sql_type types[SQL_FUNCTION_DECLARED_MAX] = {0}, cast;
-    uint32_t count = 0; /* of a longer list, the first arguments decide */
-    for (; count < call->args.count && count < ARRAY_LEN(types); count++)
-        types[count] = sql_build_type(binder->build, args[count]);
-    struct sql_function both[2] = {{0}, {.name = call->name, .arg_count = (uint8_t)count}};
-    bool is_function = find_built_in(name, types, count, &both[0]);
-    if (is_function ? is_best_match(&both[0], types, count) : !sql_type_by_name(name, &cast))
-        return STATUS_NOT_FOUND;
-
-    const struct sql_table *stored;
-    TRY(find_overload(binder, call, &stored));
-    const RoutineDescriptor *routine = stored->routines[0];
-    if (routine->procedure || routine->n_args < call->args.count) return STATUS_NOT_FOUND;
-    for (uint32_t i = 0; i < count; i++)
-        both[1].args[i] = sql_routine_type(routine->args[i]->type_oid);
-    const struct sql_function_table table = {both, 2}, end = {0}, *tables[] = {&table, &end};
-    struct sql_resolved best = {0};
-    bool wins = is_function ? sql_resolve_among(tables, name, types, count, 0, &best,
-                                                &(struct sql_error){0}) == STATUS_OK &&
-                                  best.function == &both[1]
-                            : both[1].args[0] == types[0]; /* otherwise date(x) is a cast */
-    return wins ? bind_routine_call(binder, call, stored, args, out) : STATUS_NOT_FOUND;
-}
-
-/* ---- calls with a schema --------------------------------------------------------------------- */
-
-/* False if the text belongs to a view or function that does not depend on this object. */
-static bool may_use(const struct binder *binder, uint64_t id) {
-    const struct sql_variables *variables = binder->build->variables;
-    const RoutineDescriptor *routine = binder->default_of;
-    if (!binder->build->stored_text && variables && variables->is_stored)
-        routine = variables->routine;
-    if (!routine && !binder->view) return true;
-    const uint64_t *uses = routine ? routine->uses : binder->view->uses;
-    size_t count = routine ? routine->n_uses : binder->view->use_count;
-    for (size_t i = 0; i < count; i++)
-        if (uses[i] == id) return true;
+static bool has_names(const struct ast_expr *call) {
+    for (size_t i = 0; i < call->args.count; i++)
+        if (call->args.items[i]->kind == AST_NAMED) return true;
     return false;
 }
 
-static enum status bind_in_schema(struct binder *binder, const struct ast_expr *call,
-                                  struct sql_expr **args, struct sql_expr **out) {
-    const struct sql_table *stored = NULL;
-    binder->build->may_overload = true;
-    if (binder->build->objects && sql_is_among(slice_of_string(call->name), UUID_FUNCTIONS)) {
-        TRY(find_overload(binder, call, &stored));
-        if (!may_use(binder, stored->id)) return STATUS_NOT_FOUND;
+static bool is_make_interval(const struct ast_expr *call) {
+    return strcmp(call->name, "make_interval") == 0 && !bind_has_user_schema(call);
+}
+
+/* ---- 1 and 2: collect and fit ---------------------------------------------------------------- */
+
+/* The calls that sql_build_function rewrites: casts such as date(x), and functions of enum
+ * types. */
+static bool is_special(const struct resolution *r) {
+    enum sql_type to;
+    if (r->arg_count == 0 || r->arg_count > 2) return false;
+    if (r->arg_count == 1 && sql_type_by_name(r->name, &to))
+        return !sql_function_exists(r->name) && sql_can_cast(r->types[0], to, SQL_CAST_EXPLICIT);
+    return (sql_type_is_enum(r->types[0]) || sql_type_is_enum(r->types[r->arg_count - 1])) &&
+           sql_is_among(r->name, " enum_first enum_last enum_range ");
+}
+
+static struct sql_parameter *exact_parameters(const struct resolution *r) {
+    struct sql_parameter *exact =
+        ARENA_ARRAY(r->binder->arena, struct sql_parameter, r->arg_count + 1);
+    for (uint32_t i = 0; i < r->arg_count; i++)
+        exact[i] = (struct sql_parameter){.type = r->types[i], .domain = r->args[i]->domain};
+    return exact;
+}
+
+/* `forms` is room for the signatures that are not rows of the function tables. */
+static void collect_built_ins(struct resolution *r, struct sql_function *forms,
+                              struct sql_candidates *out) {
+    const struct sql_parameter *parameters = NULL;
+    out->count = 0;
+    if (r->call->schema || r->call->of_procedure) return;
+    if (is_make_interval(r->call)) {
+        parameters =
+            bind_fit(r->binder, r->call, bind_interval_signature(r->binder->arena), r->args);
+    } else if (!has_names(r->call)) {
+        sql_collect_aggregates(r->name, r->types, r->arg_count, forms, out);
+        if (out->count == 0)
+            sql_collect_functions(sql_function_tables, r->name, r->types, r->arg_count, out);
+        r->is_special = out->count == 0 && is_special(r);
+        if (r->is_special) parameters = exact_parameters(r);
     }
-    return bind_routine_call(binder, call, stored, args, out);
+    if (!parameters) return;
+    forms[0] = (struct sql_function){.parameters = parameters};
+    out->items[out->count++] = forms;
+}
+
+/* NULL if there is none, or if the cluster cannot use it yet. */
+static const struct sql_function *best_built_in(const struct resolution *r,
+                                                struct sql_candidates built_ins) {
+    sql_rank_candidates(&built_ins, r->types, r->arg_count);
+    if (built_ins.count != 1 || !has_level(r->binder, built_ins.items[0]->level)) return NULL;
+    return built_ins.items[0];
+}
+
+/* Can a stored function do no better than tie with this one, and lose unless its schema precedes
+ * pg_catalog? Without a catalog the feature level is unknown, so a new function may be unusable. */
+static bool is_best_possible(const struct resolution *r, const struct sql_function *function) {
+    for (uint32_t i = 0; i < r->arg_count; i++) {
+        enum sql_type wanted = r->types[i] == SQL_UNKNOWN ? SQL_TEXT : r->types[i];
+        if (sql_parameter_type(function, i) != wanted || r->args[i]->domain != 0) return false;
+    }
+    return !r->is_special && (r->ops || function->level < FEATURE_LEVEL_7) &&
+           !sql_is_among(r->name, EXTENSION_FUNCTIONS);
+}
+
+/* The first clause that only an aggregate or window function can have, or NULL. */
+static const char *aggregate_clause(const struct ast_expr *call) {
+    if (call->star || call->distinct) return call->star ? "*" : "DISTINCT";
+    if (call->over) return call->ordered ? "ORDER BY" : "OVER";
+    return call->filter ? "FILTER" : NULL;
+}
+
+static enum status collect_stored(struct resolution *r, enum sql_overload_search search,
+                                  struct sql_overloads *found) {
+    struct binder *binder = r->binder;
+    TRY(r->ops->list(binder->build, r->call->schema, r->call->name, search, found, binder->error));
+    for (size_t n = 0; n < found->count; n++) {
+        const struct sql_overload *at = &found->items[n];
+        const RoutineDescriptor *routine = at->descriptor->routines[0];
+        bool would_fail = routine->procedure || (aggregate_clause(r->call) && !routine->aggregate);
+        struct sql_parameter *parameters = bind_fit(binder, r->call, routine, r->args);
+        if (!parameters || (would_fail && r->built_in_decides)) continue;
+        for (uint32_t i = 0; !r->is_level_7 && i < r->arg_count; i++)
+            parameters[i].domain = 0;
+        struct candidate candidate = {.function.parameters = parameters,
+                                      .descriptor = at->descriptor,
+                                      .position = at->position};
+        BIND_APPEND(binder, r->candidates, r->count, candidate);
+    }
+    return STATUS_OK;
+}
+
+static void add_built_ins(struct resolution *r, const struct sql_candidates *built_ins,
+                          const struct sql_overloads *path) {
+    uint32_t position = sql_is_among(r->name, EXTENSION_FUNCTIONS) ? path->extension_position
+                                                                   : path->catalog_position;
+    if (!r->is_level_7) position = 0;
+    if (r->is_special) position = UINT32_MAX; /* it yields to an exact match, and to no other */
+    for (uint32_t i = 0; i < built_ins->count; i++) {
+        struct candidate candidate = {.function = *built_ins->items[i], .position = position};
+        BIND_APPEND(r->binder, r->candidates, r->count, candidate);
+    }
+}
+
+/* ---- 3: guard -------------------------------------------------------------------------------- */
+
+static uint32_t owner_of(const struct candidate *stored) { return stored->descriptor->acl.owner; }
+
+/* The incumbent is the built-in function if that decides the call. Otherwise it is the first fit on
+ * the path, with trusted owners first within a schema. Its rivals need its owner or a trusted
+ * one. */
+static enum status guard(struct resolution *r) {
+    struct candidate incumbent = {0};
+    size_t kept = 0;
+    for (struct candidate *at = r->candidates; at < r->candidates + r->count; at++) {
+        TRY(r->ops->trust(r->binder->build, at->descriptor, &at->trust, r->binder->error));
+        bool is_first = !incumbent.descriptor || at->position == incumbent.position;
+        if (!r->built_in_decides && is_first && at->trust > incumbent.trust) incumbent = *at;
+    }
+    for (struct candidate *at = r->candidates; at < r->candidates + r->count; at++) {
+        bool shares_owner = incumbent.descriptor && owner_of(at) == owner_of(&incumbent);
+        if (at->trust == SQL_TRUSTED || (at->trust == SQL_UNTRUSTED && shares_owner))
+            r->candidates[kept++] = *at;
+    }
+    r->count = kept > 1 && !r->is_level_7 ? 1 : kept;
+    return STATUS_OK;
+}
+
+/* ---- 4: rank --------------------------------------------------------------------------------- */
+
+static bool same_types(const struct resolution *r, const struct sql_function *a,
+                       const struct sql_function *b) {
+    for (uint32_t i = 0; i < r->arg_count; i++) {
+        uint32_t domain_a = a->parameters ? a->parameters[i].domain : 0;
+        uint32_t domain_b = b->parameters ? b->parameters[i].domain : 0;
+        if (sql_parameter_type(a, i) != sql_parameter_type(b, i)) return false;
+        if (r->is_level_7 && domain_a != domain_b) return false;
+    }
+    return true;
+}
+
+static bool is_shadowed(const struct resolution *r, const struct candidate *candidate) {
+    for (const struct candidate *at = r->candidates; at < r->candidates + r->count; at++)
+        if (at->position < candidate->position &&
+            same_types(r, &at->function, &candidate->function))
+            return true;
+    return false;
+}
+
+static enum status rank(const struct resolution *r, struct call_choice *out) {
+    const struct sql_function exact = {.parameters = exact_parameters(r)};
+    struct sql_candidates best = {.count = 0};
+    bool has_exact = false;
+    for (size_t i = 0; i < r->count; i++)
+        has_exact |= same_types(r, &r->candidates[i].function, &exact);
+    for (const struct candidate *at = r->candidates; at < r->candidates + r->count; at++) {
+        if ((has_exact && !same_types(r, &at->function, &exact)) || is_shadowed(r, at)) continue;
+        if (best.count == SQL_CANDIDATES_MAX)
+            return sql_error_set_at(r->binder->error, r->call->position,
+                                    SQLSTATE_STATEMENT_TOO_COMPLEX,
+                                    "more than %d functions match this call", SQL_CANDIDATES_MAX);
+        best.items[best.count++] = &at->function;
+    }
+    sql_rank_candidates(&best, r->types, r->arg_count);
+    assert(best.count > 0); /* the earliest of equal signatures is never shadowed */
+    out->is_ambiguous = best.count > 1 && r->is_level_7;
+    if (best.count == 1) out->descriptor = ((const struct candidate *)best.items[0])->descriptor;
+    if (out->descriptor) out->routine = out->descriptor->routines[0];
+    return STATUS_OK;
+}
+
+/* ---- the resolution -------------------------------------------------------------------------- */
+
+static enum status resolve(struct resolution *r, bool prefers_built_ins, struct call_choice *out) {
+    struct sql_build *build = r->binder->build;
+    struct sql_function forms[SQL_AGGREGATE_FORMS_MAX];
+    struct sql_candidates built_ins;
+    struct sql_overloads found;
+    collect_built_ins(r, forms, &built_ins);
+    const struct sql_function *built_in = best_built_in(r, built_ins);
+    if (built_in && prefers_built_ins) return STATUS_OK;
+    if (built_in && is_best_possible(r, built_in) &&
+        (!r->ops || r->ops->is_catalog_first(build->objects)))
+        return STATUS_OK;
+    build->may_overload = true;
+    r->built_in_decides = built_in || (r->arg_count == 0 && sql_is_among(r->name, UUID_FUNCTIONS));
+    if (!r->ops || (r->built_in_decides && !has_level(r->binder, FEATURE_LEVEL_6)))
+        return STATUS_OK;
+
+    r->is_level_7 = has_level(r->binder, FEATURE_LEVEL_7);
+    TRY(collect_stored(r, r->built_in_decides ? SQL_SEARCH_CACHED : SQL_SEARCH_EXPECTED, &found));
+    if (r->count == 0 && !r->built_in_decides) TRY(collect_stored(r, SQL_SEARCH_FRESH, &found));
+    if (!r->call->schema && r->count > (r->built_in_decides ? 0 : 1)) TRY(guard(r));
+    if (r->count == 0) return STATUS_OK;
+    if (built_in || r->is_level_7) add_built_ins(r, &built_ins, &found);
+    return rank(r, out);
+}
+
+enum status bind_resolve_call(struct binder *binder, const struct ast_expr *call,
+                              struct sql_expr *const *args, bool prefers_built_ins,
+                              struct call_choice *out) {
+    const struct sql_objects *objects = binder->build->objects;
+    enum sql_type types[SQL_FUNCTION_ARGS_MAX];
+    struct resolution r = {.binder = binder,
+                           .call = call,
+                           .name = slice_of_string(call->name),
+                           .args = args,
+                           .types = types,
+                           .arg_count = (uint32_t)call->args.count,
+                           .ops = objects ? objects->overloads : NULL};
+    *out = (struct call_choice){0};
+    if (!call->is_plain_call || (call->schema && !bind_has_user_schema(call)) ||
+        r.arg_count > SQL_FUNCTION_ARGS_MAX)
+        return STATUS_OK;
+    for (uint32_t i = 0; i < r.arg_count; i++)
+        types[i] = sql_build_type(binder->build, args[i]);
+    return resolve(&r, prefers_built_ins, out);
+}
+
+/* ---- 5: build -------------------------------------------------------------------------------- */
+
+static enum status build_interval(struct binder *binder, const struct ast_expr *call,
+                                  struct sql_expr **args, struct sql_call_options options,
+                                  struct sql_expr **out) {
+    const RoutineDescriptor *signature = bind_interval_signature(binder->arena);
+    const struct sql_parameter *parameters = bind_fit(binder, call, signature, args);
+    struct sql_expr *all[SQL_FUNCTION_DECLARED_MAX];
+    if (!parameters) return bind_refuse_call(binder, call, args, CALL_UNDEFINED);
+    if (call->args.count == 0)
+        TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_7, "make_interval()",
+                                    call->position, binder->error));
+    for (size_t i = 0; i < signature->n_args; i++)
+        all[i] = sql_build_const(binder->build, sql_datum_int(SQL_INT4, 0), call->position);
+    for (size_t i = 0; i < call->args.count; i++)
+        all[parameters[i].place] = args[i];
+    return sql_build_function(binder->build, slice_of_string(call->name), all,
+                              (uint32_t)signature->n_args, options, call->position, out,
+                              binder->error);
+}
+
+/* Also reports that there is no such function. sql_build_function picks the form among the built-in
+ * ones alone, as it must when the call is read from a descriptor. */
+static enum status build_built_in(struct binder *binder, const struct ast_expr *call,
+                                  const char *name, struct sql_expr **args,
+                                  struct sql_call_options options, struct sql_expr **out) {
+    struct slice written = slice_of_string(name);
+    if (call->of_procedure) {
+        bool exists =
+            !call->schema && (sql_function_exists(written) || sql_aggregate_exists(written));
+        return bind_refuse_call(binder, call, args, exists ? CALL_OF_OTHER_CLASS : CALL_UNDEFINED);
+    }
+    if (bind_has_user_schema(call) && !sql_is_among(written, UUID_FUNCTIONS EXTENSION_FUNCTIONS))
+        TRY(bind_qualify(binder, call->schema, call->position, &name));
+    /* In a pinned text, the schema would mean a stored function. */
+    if (binder->build->expansions && (bind_has_user_schema(call) || call->slot != 0))
+        bind_respell_call(binder->arena, binder->build->expansions, call, name);
+    if (is_make_interval(call)) return build_interval(binder, call, args, options, out);
+    if (has_names(call)) return bind_refuse_call(binder, call, args, CALL_UNDEFINED);
+    return sql_build_function(binder->build, slice_of_string(name), args,
+                              (uint32_t)call->args.count, options, call->position, out,
+                              binder->error);
+}
+
+static enum status build_stored(struct binder *binder, const struct ast_expr *call,
+                                struct call_choice winner, struct sql_expr **args,
+                                struct sql_expr **out) {
+    if (call->of_procedure != (bool)winner.routine->procedure)
+        return bind_refuse_call(binder, call, args, CALL_OF_OTHER_CLASS);
+    if (aggregate_clause(call))
+        return sql_error_set_at(binder->error, call->position, SQLSTATE_WRONG_OBJECT_TYPE,
+                                "%s specified, but %s is not an aggregate function",
+                                aggregate_clause(call), call->name);
+    return bind_routine_call(binder, call, winner.descriptor, args, out);
 }
 
 enum status bind_find_call(struct binder *binder, const struct ast_expr *call, const char *name,
                            struct sql_expr **args, struct sql_call_options options,
                            struct sql_expr **out) {
-    if (call->of_procedure) return bind_procedure_call(binder, call, args, out);
-    enum status status = has_user_schema(call) ? bind_in_schema(binder, call, args, out)
-                                               : bind_better_match(binder, call, args, out);
-    if (status != STATUS_NOT_FOUND) return status;
-    if (has_user_schema(call)) {
-        if (!sql_is_among(slice_of_string(name), EXTENSION_FUNCTIONS))
-            TRY(bind_qualify(binder, call->schema, call->position, &name));
-        /* In a stored text, a schema would mean a stored function. */
-        if (binder->build->expansions)
-            sql_expansions_add(binder->arena, binder->build->expansions,
-                               (struct sql_expansion){call->position, 3, name, true});
+    struct sql_build *build = binder->build;
+    struct call_choice winner = {0};
+    bool is_pinned = bind_is_pinned(binder);
+    /* Only a function's texts can have been stored unresolved. */
+    if (bind_has_user_schema(call) && (is_pinned || call->slot != 0))
+        TRY(bind_follow_pin(binder, call, args, &winner));
+    else if (name == call->name && (!is_pinned || bind_routine_of_text(binder)))
+        TRY(bind_resolve_call(binder, call, args, is_pinned || binder->prefers_built_ins, &winner));
+    if (has_names(call) && !is_pinned && build->objects) {
+        TRY(bind_check_argument_names(binder, call));
+        if (winner.routine || !is_make_interval(call))
+            TRY(sql_build_require_level(build, FEATURE_LEVEL_7,
+                                        "calling a function with named arguments", call->position,
+                                        binder->error));
     }
-    status =
-        sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)call->args.count,
-                           options, call->position, out, binder->error);
-    /* The built-in function does not exist, is ambiguous, or is not supported. */
-    const char *unusable =
-        call->is_plain_call && is_level_6(binder->build) ? " 42883 42725 0A000 " : " 42883 ";
-    if (status == STATUS_OK || call->schema ||
-        !sql_is_among(slice_of_string(binder->error->sqlstate), unusable))
-        return status;
-    enum status stored = bind_routine_call(binder, call, NULL, args, out);
-    return stored == STATUS_NOT_FOUND ? status : stored;
-}
-
-/* ---- the rules of a table -------------------------------------------------------------------- */
-
-struct qualification {
-    struct arena *arena;
-    const struct sql_table *table;
-    struct sql_expansions edits;
-};
-
-static enum status qualify_built_in(void *arg, const struct ast_expr *node) {
-    struct qualification *rule = arg;
-    if (!node->is_plain_call) return STATUS_OK;
-    struct sql_expansion edit = {node->position, 0, "pg_catalog.", true};
-    if (node->schema) {
-        const struct sql_table *table = rule->table;
-        if (!table || !sql_is_among(slice_of_string(node->name), UUID_FUNCTIONS) ||
-            bind_find_copy(table->routines, table->routine_count, node))
-            return STATUS_OK;
-        edit = (struct sql_expansion){node->position, 1, "pg_catalog", true};
-    }
-    sql_expansions_add(rule->arena, &rule->edits, edit);
-    return STATUS_OK;
-}
-
-static enum status qualify_built_ins(struct qualification *rule, const char **text,
-                                     struct sql_error *error) {
-    struct ast_expr *parsed;
-    TRY(sql_parse_expression(rule->arena, slice_of_string(*text), &parsed, error));
-    TRY(ast_expr_walk(parsed, qualify_built_in, rule));
-    return sql_expand(rule->arena, slice_of_string(*text), &rule->edits, text, error);
-}
-
-enum status sql_parse_rule(struct arena *arena, const char **text, struct ast_expr **out,
-                           struct sql_error *error) {
-    TRY(qualify_built_ins(&(struct qualification){.arena = arena}, text, error));
-    return sql_parse_expression(arena, slice_of_string(*text), out, error);
-}
-
-enum status bind_qualify_uuid_calls(struct arena *arena, const struct sql_table *table,
-                                    const char **text, struct sql_error *error) {
-    if (!*text || !strchr(*text, '.') || !strcasestr(*text, "uuid")) return STATUS_OK;
-    return qualify_built_ins(&(struct qualification){.arena = arena, .table = table}, text, error);
+    if (winner.is_ambiguous) return bind_refuse_call(binder, call, args, CALL_AMBIGUOUS);
+    if (build->expansions && build->expansions->shown)
+        TRY(bind_note_shown(binder, call, args, winner.routine));
+    return winner.routine ? build_stored(binder, call, winner, args, out)
+                          : build_built_in(binder, call, name, args, options, out);
 }

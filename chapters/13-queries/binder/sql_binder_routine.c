@@ -44,31 +44,6 @@ static enum status run_routine(struct sql_eval_context *context, const struct sq
                          "this node cannot run stored functions");
 }
 
-RoutineDescriptor *bind_find_copy(RoutineDescriptor *const *copies, uint32_t count,
-                                  const struct ast_expr *call) {
-    for (uint32_t i = 0; call->schema && i < count; i++) {
-        if (strcmp(copies[i]->name, call->name) == 0 &&
-            strcmp(copies[i]->schema, call->schema) == 0)
-            return copies[i];
-    }
-    return NULL;
-}
-
-/* Without a session it is among the copies of a table, and *descriptor stays NULL. */
-static enum status find_routine(struct binder *binder, const struct ast_expr *call,
-                                RoutineDescriptor **out, const struct sql_table **descriptor) {
-    const struct sql_build *build = binder->build;
-    *out = *descriptor ? (*descriptor)->routines[0]
-                       : bind_find_copy(build->routines, build->routine_count, call);
-    if (*out) return STATUS_OK;
-    if (!build->objects || !build->objects->find_routine) return STATUS_NOT_FOUND;
-    TRY(build->objects->find_routine(build->objects->context, call->schema,
-                                     sql_routine_key(binder->arena, call->name), descriptor,
-                                     binder->error));
-    *out = (*descriptor)->routines[0];
-    return STATUS_OK;
-}
-
 enum sql_type sql_routine_type(uint32_t oid) {
     enum sql_type type;
     if (sql_type_by_oid(oid, &type)) return type;
@@ -146,7 +121,7 @@ static struct sql_expr *definition_of(struct binder *binder, const RoutineDescri
     return sql_build_const(binder->build, sql_datum_text(SQL_BYTEA, packed), 0);
 }
 
-/* The statement needs EXECUTE, even within a view. A stored text names the function's schema. */
+/* The statement needs EXECUTE, even within a view. A stored text gets the function's pin. */
 static void note_call(struct binder *binder, const struct ast_expr *call,
                       const struct sql_table *descriptor) {
     struct sql_expansions *expansions = binder->build->expansions;
@@ -158,35 +133,38 @@ static void note_call(struct binder *binder, const struct ast_expr *call,
     if (!expansions) return;
     sql_build_mention(binder->build,
                       (struct sql_mention){SQL_MENTION_NAME, call->position, .id = descriptor->id});
-    if (call->schema) return;
-    const char *schema = sql_quote_name(binder->arena, descriptor->schema);
-    sql_expansions_add(binder->arena, expansions,
-                       (struct sql_expansion){call->position, 0,
-                                              arena_printf(binder->arena, "%s.", schema), false});
+    bind_respell_call(binder->arena, expansions, call,
+                      sql_routine_pinned_name(binder->arena, descriptor->routines[0]));
+}
+
+/* An index computes a function without the catalog, so there its body calls only built-in ones. */
+static bool may_differ_from_index(struct binder *binder, const RoutineDescriptor *routine) {
+    const struct sql_objects *objects = binder->build->objects;
+    return routine->self_contained && routine->volatility == SQL_IMMUTABLE &&
+           !binder->names_index && objects && objects->overloads &&
+           objects->overloads->are_called_by(binder->build, routine);
 }
 
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
                               const struct sql_table *descriptor, struct sql_expr **args,
                               struct sql_expr **out) {
-    RoutineDescriptor *routine = NULL;
-    if (call->star || call->distinct || call->filter || call->over) return STATUS_NOT_FOUND;
-    TRY(find_routine(binder, call, &routine, &descriptor));
+    const struct sql_build *build = binder->build;
     struct stored_function *stored = ARENA_NEW(binder->arena, struct stored_function);
-    size_t given = call->args.count;
-    stored->routine = *routine;
-    routine = &stored->routine;
-    TRY(bind_signature(binder, call, routine, args, &given));
-    if (descriptor && !binder->build->objects->find_routine) /* the caller allows no stored one */
-        return sql_error_from_status(binder->error, STATUS_UNSUPPORTED);
-    sql_error_clear(binder->error);
-    if (descriptor && binder->default_of) TRY(check_late_name(binder, descriptor));
+    RoutineDescriptor *routine = &stored->routine;
     struct sql_function *function = &stored->function;
+    if (descriptor && !build->objects->find_routine) /* the caller allows no stored one */
+        return sql_error_from_status(binder->error, STATUS_UNSUPPORTED);
+    if (descriptor && binder->default_of) TRY(check_late_name(binder, descriptor));
+    *routine = descriptor ? *descriptor->routines[0]
+                          : *sql_find_pinned_copy(build->routines, build->routine_count, call);
     *function = (struct sql_function){.name = routine->name,
                                       .schema = routine->schema,
-                                      .result = sql_routine_type(routine->result_oid),
                                       .not_strict = !routine->strict,
                                       .volatility = (enum sql_volatility)routine->volatility,
                                       .scalar = run_routine};
+    struct sql_expr **inputs = ARENA_ARRAY(binder->arena, struct sql_expr *, routine->n_args + 1);
+    TRY(bind_signature(binder, call, stored, args, inputs));
+    function->result = sql_routine_type(routine->result_oid);
     if (sql_routine_returns_rows(routine)) TRY(bind_result_columns(binder, stored));
     uint32_t count = (uint32_t)routine->n_args;
     *out =
@@ -196,12 +174,14 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     (*out)->call.unicode = binder->build->unicode;
     RoutineDescriptor definition = *routine;
     TRY(add_enums(binder, &definition));
+    if (may_differ_from_index(binder, routine)) {
+        definition.self_contained = false; /* so the call equals no expression of an index */
+        stored->refuses_index = call->slot == 0;
+    }
     (*out)->args[count] = definition_of(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
-        TRY(i < given ? sql_build_implicit(binder->build, args[i],
-                                           sql_routine_type(routine->args[i]->type_oid),
-                                           &(*out)->args[i], binder->error)
-                      : bind_default_argument(binder, routine, i, &(*out)->args[i]));
+        (*out)->args[i] = inputs[i];
+        if (!inputs[i]) TRY(bind_default_argument(binder, routine, i, &(*out)->args[i]));
         TRY(bind_domain(binder, routine->args[i]->domain_oid, &(*out)->args[i]));
     }
     if (descriptor) note_call(binder, call, descriptor);

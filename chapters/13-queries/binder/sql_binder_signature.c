@@ -2,8 +2,9 @@
  *
  * A call carries its own copy of the definition. That copy gets the actual types of polymorphic
  * parameters and the present columns of a result table, so the interpreter looks up neither. */
-#include "sql_aggregate.h"
+#include "mem.h"
 #include "sql_binder_internal.h"
+#include "sql_expect.h"
 #include "sql_lexer.h"
 
 RoutineArgument *sql_routine_parameter(const RoutineDescriptor *routine, size_t position) {
@@ -68,74 +69,132 @@ static const RoutineArgument *parameter_for(const RoutineDescriptor *routine, si
     return i < routine->n_args ? routine->args[i] : NULL;
 }
 
-static bool accepts(struct binder *binder, const RoutineDescriptor *routine,
-                    struct sql_expr *const *args, size_t count, enum sql_type *element) {
-    for (size_t i = 0; i < count; i++) {
-        const RoutineArgument *parameter = parameter_for(routine, i);
-        if (!parameter) return false;
-        enum sql_type declared = sql_routine_type(parameter->type_oid);
+/* Beyond the last parameter if none has this name. */
+static uint32_t place_of(const RoutineDescriptor *routine, const char *name) {
+    uint32_t place = 0;
+    while (parameter_for(routine, place) && strcmp(parameter_for(routine, place)->name, name) != 0)
+        place++;
+    return place;
+}
+
+struct sql_parameter *bind_fit(struct binder *binder, const struct ast_expr *call,
+                               const RoutineDescriptor *routine, struct sql_expr *const *args) {
+    struct sql_parameter *fit =
+        ARENA_ARRAY(binder->arena, struct sql_parameter, call->args.count + 1);
+    bool is_given[SQL_FUNCTION_ARGS_MAX] = {false};
+    enum sql_type element = SQL_UNKNOWN;
+    const RoutineArgument *parameter;
+    for (uint32_t i = 0; i < call->args.count; i++) {
+        if (call->args.items[i]->kind == AST_NAMED)
+            fit[i].name = arena_strdup(binder->arena, call->args.items[i]->name);
+        fit[i].place = fit[i].name ? place_of(routine, fit[i].name) : i;
+        parameter = parameter_for(routine, fit[i].place);
+        if (!parameter || is_given[fit[i].place]) return NULL;
+        is_given[fit[i].place] = true;
+        fit[i].type = sql_routine_type(parameter->type_oid);
+        fit[i].domain = parameter->domain_oid;
         enum sql_type actual = sql_build_type(binder->build, args[i]);
-        if (!sql_can_cast(actual, declared, SQL_CAST_IMPLICIT) ||
-            !infer_element(declared, actual, element))
-            return false;
+        if (!sql_can_cast(actual, fit[i].type, SQL_CAST_IMPLICIT) ||
+            !infer_element(fit[i].type, actual, &element))
+            return NULL;
     }
-    const RoutineArgument *omitted = parameter_for(routine, count);
-    return !omitted || omitted->default_text[0] != '\0'; /* then the later ones have defaults */
-}
-
-/* "f(integer, unknown)" */
-static const char *title_of(struct binder *binder, const struct ast_expr *call,
-                            struct sql_expr *const *args) {
-    const char *types = "";
-    for (size_t i = 0; i < call->args.count && i < SQL_FUNCTION_ARGS_MAX; i++)
-        types = arena_printf(binder->arena, "%s%s%s", types, i > 0 ? ", " : "",
-                             sql_build_type_name(binder->build, args[i]->type));
-    return arena_printf(binder->arena, "%s(%s)",
-                        sql_quote_qualified(binder->arena, call->schema, call->name), types);
-}
-
-static enum status refuse_other_class(struct binder *binder, const struct ast_expr *call,
-                                      struct sql_expr *const *args) {
-    (void)sql_error_set_at(binder->error, call->position, SQLSTATE_WRONG_OBJECT_TYPE,
-                           "%s is %sa procedure", title_of(binder, call, args),
-                           call->of_procedure ? "not " : "");
-    sql_error_hint(binder->error, call->of_procedure ? "To call a function, use SELECT."
-                                                     : "To call a procedure, use CALL.");
-    return STATUS_INVALID;
+    for (uint32_t place = 0; (parameter = parameter_for(routine, place)); place++)
+        if (!is_given[place] && parameter->default_text[0] == '\0') return NULL;
+    return fit;
 }
 
 enum status bind_signature(struct binder *binder, const struct ast_expr *call,
-                           RoutineDescriptor *routine, struct sql_expr **args, size_t *count) {
+                           struct stored_function *stored, struct sql_expr **args,
+                           struct sql_expr **inputs) {
+    RoutineDescriptor *routine = &stored->routine;
+    const struct sql_parameter *fit = bind_fit(binder, call, routine, args);
     enum sql_type element = SQL_UNKNOWN;
-    if (!accepts(binder, routine, args, *count, &element)) return STATUS_NOT_FOUND;
-    if (call->of_procedure != (bool)routine->procedure)
-        return refuse_other_class(binder, call, args);
+    SQL_EXPECT(fit != NULL, binder->error);
+    stored->function.parameters = fit;
+    stored->function.arg_count = (uint8_t)call->args.count;
+    for (size_t i = 0; i < call->args.count; i++)
+        (void)infer_element(fit[i].type, sql_build_type(binder->build, args[i]), &element);
     TRY(resolve_types(binder, element, &routine->args, routine->n_args));
     TRY(resolve_types(binder, element, &routine->outputs, routine->n_outputs));
     TRY(resolve_type(binder, element, &routine->result_oid));
-    *count = 0;
     for (size_t i = 0; i < call->args.count; i++) {
-        const RoutineArgument *parameter = parameter_for(routine, i);
-        if (parameter && parameter->mode == SQL_MODE_OUT) /* not evaluated, but $1 needs a type */
-            TRY(sql_build_implicit(binder->build, args[i], sql_routine_type(parameter->type_oid),
-                                   &args[i], binder->error));
-        else
-            args[(*count)++] = args[i];
+        const RoutineArgument *parameter = parameter_for(routine, fit[i].place);
+        struct sql_expr *value; /* that of an output is not evaluated, but $1 needs a type */
+        SQL_EXPECT(parameter != NULL, binder->error);
+        TRY(sql_build_implicit(binder->build, args[i], sql_routine_type(parameter->type_oid),
+                               &value, binder->error));
+        for (size_t input = 0; input < routine->n_args; input++)
+            if (routine->args[input] == parameter) inputs[input] = value;
     }
     return STATUS_OK;
 }
 
-enum status bind_procedure_call(struct binder *binder, const struct ast_expr *call,
-                                struct sql_expr **args, struct sql_expr **out) {
-    struct slice name = slice_of_string(call->name);
-    enum status status = bind_routine_call(binder, call, NULL, args, out);
-    if (status != STATUS_NOT_FOUND) return status;
-    if (!call->schema && (sql_function_exists(name) || sql_aggregate_exists(name)))
-        return refuse_other_class(binder, call, args);
-    (void)sql_error_set_at(binder->error, call->position, SQLSTATE_UNDEFINED_FUNCTION,
-                           "procedure %s does not exist", title_of(binder, call, args));
-    sql_error_hint(binder->error, "No procedure matches the given name and argument types. You "
-                                  "might need to add explicit type casts.");
+const RoutineDescriptor *bind_interval_signature(struct arena *arena) {
+    static char names[][8] = {"years", "months", "weeks", "days", "hours", "mins", "secs"},
+                zero[] = "0";
+    RoutineDescriptor *routine = ARENA_NEW(arena, RoutineDescriptor);
+    routine->n_args = ARRAY_LEN(names);
+    routine->args = ARENA_ARRAY(arena, RoutineArgument *, routine->n_args);
+    for (size_t i = 0; i < routine->n_args; i++) {
+        enum sql_type type = i + 1 < routine->n_args ? SQL_INT4 : SQL_FLOAT8;
+        RoutineArgument arg = {
+            .name = names[i], .type_oid = sql_type_oid(type), .default_text = zero};
+        routine->args[i] = arena_dup(arena, &arg, sizeof arg);
+    }
+    return routine;
+}
+
+/* ---- errors ---------------------------------------------------------------------------------- */
+
+enum status bind_check_argument_names(struct binder *binder, const struct ast_expr *call) {
+    for (size_t i = 1; i < call->args.count && i < SQL_FUNCTION_ARGS_MAX; i++) {
+        const struct ast_expr *arg = call->args.items[i];
+        for (size_t k = 0; k < i; k++) {
+            if (call->args.items[k]->kind != AST_NAMED) continue;
+            if (arg->kind != AST_NAMED)
+                return sql_error_set_at(binder->error, arg->position, SQLSTATE_SYNTAX_ERROR,
+                                        "positional argument cannot follow named argument");
+            if (strcmp(arg->name, call->args.items[k]->name) == 0)
+                return sql_error_set_at(binder->error, arg->position, SQLSTATE_SYNTAX_ERROR,
+                                        "argument name \"%s\" used more than once", arg->name);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* "f(integer, b => unknown)" */
+static const char *title_of(struct binder *binder, const struct ast_expr *call,
+                            struct sql_expr *const *args) {
+    const char *types = "";
+    for (size_t i = 0; i < call->args.count && i < SQL_FUNCTION_ARGS_MAX; i++) {
+        const char *type = sql_build_type_name(binder->build, args[i]->type);
+        if (call->args.items[i]->kind == AST_NAMED)
+            type = arena_printf(binder->arena, "%s => %s", call->args.items[i]->name, type);
+        types = arena_printf(binder->arena, "%s%s%s", types, i > 0 ? ", " : "", type);
+    }
+    return arena_printf(binder->arena, "%s(%s)",
+                        sql_quote_qualified(binder->arena, call->schema, call->name), types);
+}
+
+enum status bind_refuse_call(struct binder *binder, const struct ast_expr *call,
+                             struct sql_expr *const *args, enum call_failure failure) {
+    const char *noun = sql_routine_noun(call->of_procedure), *title = title_of(binder, call, args);
+    const char *advice = "You might need to add explicit type casts.";
+    struct sql_error *error = binder->error;
+    if (failure == CALL_UNDEFINED) {
+        (void)sql_error_set_at(error, call->position, SQLSTATE_UNDEFINED_FUNCTION,
+                               "%s %s does not exist", noun, title);
+        sql_error_hint(error, "No %s matches the given name and argument types. %s", noun, advice);
+    } else if (failure == CALL_AMBIGUOUS) {
+        (void)sql_error_set_at(error, call->position, SQLSTATE_AMBIGUOUS_FUNCTION,
+                               "%s %s is not unique", noun, title);
+        sql_error_hint(error, "Could not choose a best candidate %s. %s", noun, advice);
+    } else {
+        (void)sql_error_set_at(error, call->position, SQLSTATE_WRONG_OBJECT_TYPE,
+                               "%s is %sa procedure", title, call->of_procedure ? "not " : "");
+        sql_error_hint(error, call->of_procedure ? "To call a function, use SELECT."
+                                                 : "To call a procedure, use CALL.");
+    }
     return STATUS_INVALID;
 }
 

@@ -20,12 +20,13 @@ static bool is_record(const struct sql_table *table, const char *name) {
 }
 
 static enum sql_type variable_type(struct sql_build *build, const struct sql_table *table,
-                                   const struct ast_expr *name) {
+                                   const struct ast_expr *name, uint32_t *domain) {
     bool numbered = name->kind == AST_PARAM;
     if (table->kind != AST_FUNCTION) {
         if (numbered || !is_record(table, name->table)) return SQL_UNKNOWN;
         const struct sql_table_column *column =
             sql_table_public_column(table, (uint32_t)strtoul(name->name, NULL, 10));
+        if (column) *domain = column->domain;
         return column ? column->type.type : SQL_BOOL;
     }
     const RoutineDescriptor *routine = table->routines[0];
@@ -39,6 +40,7 @@ static enum sql_type variable_type(struct sql_build *build, const struct sql_tab
             sql_build_mention(build, (struct sql_mention){SQL_MENTION_LABEL, name->position,
                                                           .id = table->id,
                                                           .value.integer = (int64_t)i + 1});
+        *domain = routine->args[i]->domain_oid;
         return sql_routine_type(routine->args[i]->type_oid);
     }
     return SQL_UNKNOWN;
@@ -47,9 +49,13 @@ static enum sql_type variable_type(struct sql_build *build, const struct sql_tab
 static enum status bind_variable(struct sql_variables *variables, struct sql_build *build,
                                  const struct ast_expr *name, struct sql_expr **out,
                                  struct sql_error *error) {
-    enum sql_type type = variable_type(build, ((struct text_variables *)variables)->table, name);
+    uint32_t domain = 0;
+    enum sql_type type =
+        variable_type(build, ((struct text_variables *)variables)->table, name, &domain);
     if (type == SQL_UNKNOWN) return STATUS_NOT_FOUND;
-    return sql_build_implicit(build, sql_build_null(build, name->position), type, out, error);
+    TRY(sql_build_implicit(build, sql_build_null(build, name->position), type, out, error));
+    (*out)->domain = domain;
+    return STATUS_OK;
 }
 
 static bool list_fields(struct sql_variables *base, const char *name, struct ast_names *out) {

@@ -31,6 +31,13 @@ void sql_mentioned_ids(struct arena *arena, const struct sql_expansions *expansi
 
 static bool is_word_byte(uint8_t c) { return isalnum(c) || c == '_' || c >= 0x80; }
 
+static bool is_before_parenthesis(struct sql_lexer lexer) {
+    struct sql_token next;
+    struct sql_error ignored;
+    return sql_lexer_next(&lexer, &next, &ignored) != STATUS_OK || next.kind == TOKEN_END ||
+           next.self == '(';
+}
+
 static enum status expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
                           struct buf *out, struct sql_error *error) {
     const struct sql_expansion *next = expansions->items;
@@ -47,7 +54,8 @@ static enum status expand(struct arena *arena, struct slice text, struct sql_exp
             TRY(sql_lexer_next(&lexer, &token, error));
         if (token.position != next->position) continue; /* of a `*` that was not written */
         const uint8_t *begin = token.source.data;
-        for (int i = 1; i < next->tokens; i++)
+        bool is_function = next->tokens == SQL_FUNCTION_NAME_TOKENS;
+        for (int i = 1; is_function ? !is_before_parenthesis(lexer) : i < next->tokens; i++)
             TRY(sql_lexer_next(&lexer, &token, error));
         /* TABLE is short for SELECT * FROM. */
         bool is_table = next->tokens == 1 && token.keyword == KW_TABLE;

@@ -1,17 +1,103 @@
-/* sql_overload.h - functions that share a name. */
+/* sql_overload.h - functions that share a name. sql_binder_overload.c chooses among them.
+ *
+ * The stored functions of one name in a schema occupy slots, from 1 to SQL_SLOTS_MAX. Their
+ * descriptors are named "f()", "f()2" and so on. A function keeps its slot until it is renamed or
+ * moved. Slots after the first need feature level 7.
+ *
+ * A text in a descriptor is pinned: later functions do not change what it calls.
+ *
+ *     f(x)           the built-in function
+ *     public.f(x)    the stored function in slot 1
+ *     public.f#2(x)  the one in slot 2; "#2" is called a mark
+ *     public.f#0(x)  the best match in that schema, because none was known when it was written
+ *
+ * The catalogs show casts and pg_catalog in place of marks. */
 #ifndef CAIRN_SQL_OVERLOAD_H
 #define CAIRN_SQL_OVERLOAD_H
 
+#include "sql_ast_access.h"
+#include "sql_lexer.h"
 #include "sql_routine.h"
 
-/* Stored functions that have the name of a built-in one. Set with the interpreter. May suspend. */
-struct sql_overload_ops {
-    /* The one that may compete for this call. NOT_FOUND leaves `error` alone. */
-    enum status (*find)(struct sql_build *build, const struct ast_expr *call,
-                        const struct sql_table **out, struct sql_error *error);
-    /* Might this self-contained function call one, in the session's search path? */
-    bool (*are_called_by)(const struct sql_build *build, const RoutineDescriptor *routine);
+/* ---- what the binder asks the catalog -------------------------------------------------------- */
+
+/* In the order of the search path, and of the slots within a schema. */
+struct sql_overloads {
+    struct sql_overload {
+        const struct sql_table *descriptor;
+        uint32_t position; /* of its schema; the lower one wins a tie */
+    } * items;
+    size_t count;
+    uint32_t catalog_position, extension_position; /* of the built-in functions */
 };
-extern const struct sql_overload_ops *sql_overloads;
+
+/* From the cheapest to the most reliable. */
+enum sql_overload_search {
+    SQL_SEARCH_CACHED,   /* may miss what another node has created in the last second */
+    SQL_SEARCH_EXPECTED, /* also looks up slot 1, as it would the name of a table */
+    SQL_SEARCH_FRESH,    /* misses nothing */
+    SQL_SEARCH_VALIDATED /* for a schema change, which fails if the results change */
+};
+
+enum sql_trust { SQL_NO_USAGE /* on its schema */, SQL_UNTRUSTED, SQL_TRUSTED };
+
+/* All but the first may suspend. Descriptors live as long as the statement's plan. */
+struct sql_overload_ops {
+    /* False if the search path names pg_catalog after another schema. */
+    bool (*is_catalog_first)(const struct sql_objects *objects);
+    /* Without a schema, in all schemas of the search path. */
+    enum status (*list)(const struct sql_build *build, const char *schema, const char *name,
+                        enum sql_overload_search search, struct sql_overloads *out,
+                        struct sql_error *error);
+    /* Trusted owners are the superusers and one more role: within a function its owner, and
+     * otherwise the current role. */
+    enum status (*trust)(struct sql_build *build, const struct sql_table *function,
+                         enum sql_trust *out, struct sql_error *error);
+    /* Might this self-contained function call a stored one, in this session? */
+    bool (*are_called_by)(struct sql_build *build, const RoutineDescriptor *routine);
+    /* The function that "f(integer)" or "f" names in a schema change. 42725, 42809, 42883. */
+    enum status (*find)(const struct sql_build *build, const char *signature,
+                        enum ast_routine_class class, const struct sql_table **out,
+                        struct sql_error *error);
+};
+
+/* ---- pinned texts ---------------------------------------------------------------------------- */
+
+/* The name of a descriptor. Here and below, slot 0 stands for slot 1. */
+const char *sql_slot_key(struct arena *arena, const char *name, uint32_t slot);
+static inline bool sql_same_slot(uint32_t a, uint32_t b) { return a == b || (a <= 1 && b <= 1); }
+/* Does a mark begin at this token, in an array that ends with TOKEN_END? */
+static inline bool sql_is_mark(const struct sql_token *token) {
+    return slice_equal(token->source, SLICE_LITERAL("#")) && token[1].kind == TOKEN_INTEGER &&
+           token[2].self == '(';
+}
+/* public.f#2 */
+const char *sql_routine_pinned_name(struct arena *arena, const RoutineDescriptor *routine);
+/* The copy that a call in a pinned text names, or NULL. */
+RoutineDescriptor *sql_find_pinned_copy(RoutineDescriptor *const *copies, uint32_t count,
+                                        const struct ast_expr *call);
+/* Gives the mark #0 to the qualified calls of an expression that cannot be bound yet. */
+enum status sql_mark_unresolved(struct arena *arena, const char **text,
+                                struct sql_error *error) MUST_CHECK;
+/* The text of a rule after columns of `table` have changed their types. As in PostgreSQL, a call
+ * that takes such a column chooses again among its overloads. Sets *switched if that changes it. */
+enum status sql_retype_rule(struct sql_build *build, const struct sql_table *table,
+                            const struct sql_expr *bound, const char **out, bool *switched,
+                            struct sql_error *error) MUST_CHECK;
+
+/* ---- printing -------------------------------------------------------------------------------- */
+
+/* The calls of a pinned text that a new statement might resolve differently. */
+struct sql_shown_calls {
+    struct sql_shown_call {
+        const struct ast_expr *call;
+        const char **casts; /* a type or NULL for each argument; NULL: the function is built-in */
+    } * items;
+    size_t count;
+};
+
+/* Would this call, without a schema, choose the same function in this session? May suspend. */
+enum status sql_call_is_visible(struct sql_build *build, const struct sql_expr *call, bool *out,
+                                struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -1,6 +1,8 @@
 /* sql_parts.c - see sql_parts.h. */
 #include "sql_parts.h"
 
+#include "sql_overload.h"
+
 #define COPY(items, count) ((items) = arena_dup(arena, (items), (count) * sizeof(*(items))))
 #define REMOVE(items, count, place)                                                                \
     memmove(SQL_EDIT(void, (items)[place]), &(items)[(place) + 1],                                 \
@@ -119,7 +121,7 @@ void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *s
     } else if (copy->kind == AST_FUNCTION) {
         copy->routines[0]->schema = arena_strdup(arena, copy->schema);
         copy->routines[0]->name = arena_strdup(arena, copy->name);
-        copy->name = sql_routine_key(arena, copy->name);
+        copy->name = sql_slot_key(arena, copy->name, copy->routines[0]->slot);
     }
 }
 

@@ -119,6 +119,9 @@ static void print_expr_line(const struct ast_expr *expr, struct buf *out) {
         buf_append_string(out, "cast to ");
         print_type(expr->type, out);
         break;
+    case AST_NAMED:
+        buf_printf(out, "%s =>", expr->name);
+        break;
     case AST_CALL:
         print_name(expr, out);
         buf_append_string(out, expr->star ? "(*)" : expr->distinct ? "(distinct)" : "()");

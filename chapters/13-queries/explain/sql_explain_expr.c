@@ -6,6 +6,7 @@
 #include "sql_datetime.h"
 #include "sql_explain_internal.h"
 #include "sql_lexer.h"
+#include "sql_overload.h"
 #include "sql_planner.h"
 
 /* A plan omits the casts that were not written and keep the value's storage. A definition shows
@@ -159,6 +160,7 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
         return;
     }
     bool array = strcmp(name, "ARRAY") == 0;
+    if (expr->call.function->is_hidden) buf_append_string(out, "pg_catalog.");
     if (!array) sql_put_identifier(out, name);
     buf_append_string(out, array ? "ARRAY[" : "(");
     /* The first argument of enum_range and its relatives comes from the binder. */
@@ -199,6 +201,22 @@ static bool print_date_syntax(const struct sql_expr *expr, const struct explain_
     return true;
 }
 
+/* A definition has the arguments that were written, with every cast that chose the overload. */
+static void print_written_arguments(const struct sql_expr *call, const struct explain_scope *scope,
+                                    struct buf *out) {
+    for (uint32_t i = 0; i < call->call.function->arg_count; i++) {
+        const struct sql_parameter *parameter = &call->call.function->parameters[i];
+        struct sql_expr arg = *call->args[parameter->place];
+        if (arg.kind == SQL_EXPR_CAST) arg.cast.context = SQL_CAST_EXPLICIT;
+        if (i > 0) buf_append_string(out, ", ");
+        if (parameter->name) {
+            sql_put_identifier(out, parameter->name);
+            buf_append_string(out, " => ");
+        }
+        explain_expr(&arg, scope, out);
+    }
+}
+
 static void print_call(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
     const char *name = expr->call.function->name, *schema = expr->call.function->schema;
@@ -206,8 +224,13 @@ static void print_call(const struct sql_expr *expr, const struct explain_scope *
         struct sql_expr written = *expr;
         written.arg_count--;
         sql_put_qualified(out, schema[0] ? schema : NULL, name);
+        uint32_t slot = scope->style == EXPLAIN_STORED ? sql_expr_routine(expr)->slot : 0;
+        if (slot != 0) buf_printf(out, "#%u", slot == SQL_ANY_SLOT ? 0 : slot);
         buf_append_byte(out, '(');
-        print_list(&written, false, ", ", scope, out);
+        if (scope->style == EXPLAIN_PLAN)
+            print_list(&written, false, ", ", scope, out);
+        else
+            print_written_arguments(expr, scope, out);
         buf_append_byte(out, ')');
         return;
     }
@@ -475,13 +498,22 @@ void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out) {
     explain_expr(expr, &scope, out);
 }
 
-const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr) {
+static const char *text_of(struct arena *arena, const struct sql_expr *expr,
+                           enum explain_style style) {
     struct buf text = BUF_INIT;
     if (expr == NULL) return NULL;
-    sql_print_expr(expr, false, &text);
+    explain_expr(expr, &(struct explain_scope){.style = style}, &text);
     const char *copy = arena_string(arena, buf_slice(&text));
     buf_deinit(&text);
     return copy;
+}
+
+const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr) {
+    return text_of(arena, expr, EXPLAIN_DEFINITION);
+}
+
+const char *sql_expr_stored_text(struct arena *arena, const struct sql_expr *expr) {
+    return text_of(arena, expr, EXPLAIN_STORED);
 }
 
 void sql_explain_index_column(const struct sql_table *table, const struct sql_index_column *column,

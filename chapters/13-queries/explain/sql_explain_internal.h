@@ -7,7 +7,7 @@
 
 /* A definition in the catalog shows where a varchar is taken as text: (a)::text, or pretty
  * a::text. */
-enum explain_style { EXPLAIN_PLAN, EXPLAIN_DEFINITION, EXPLAIN_PRETTY };
+enum explain_style { EXPLAIN_PLAN, EXPLAIN_DEFINITION, EXPLAIN_PRETTY, EXPLAIN_STORED };
 
 /* Where an expression's columns are: the left input's, then the right one's. */
 struct explain_scope {

@@ -232,15 +232,16 @@ static void grant_target(struct parser *parser, struct ast_grant *grant) {
     }
 }
 
-/* A schema has one function of each name, so the arguments are skipped. */
+/* The signature is kept as text, because its grammar belongs to a plug-in. */
 static struct ast_relation granted_function(struct parser *parser) {
+    size_t begin = parser_begin(parser);
     struct ast_relation function = parser_relation(parser);
-    function.name = arena_printf(parser->arena, "%s()", function.name);
     for (int open = parser_accept_self(parser, '('); open > 0 && !parser_failed(parser);) {
         if (parser_peek(parser, 0)->kind == TOKEN_END) parser_syntax_error(parser);
         open += parser_at_self(parser, '(') - parser_at_self(parser, ')');
         parser_advance(parser);
     }
+    function.name = arena_string(parser->arena, parser_text_from(parser, begin));
     return function;
 }
 

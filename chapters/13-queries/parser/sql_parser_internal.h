@@ -40,8 +40,8 @@ struct ast_exprs parser_expr_list(struct parser *parser);
 /* At the words EXTRACT, CURRENT_DATE and its kin: sql_parser_date.c. */
 struct ast_expr *parser_extract(struct parser *parser);
 struct ast_expr *parser_now(struct parser *parser, enum sql_keyword keyword);
-/* The arguments of make_interval, by name. */
-void parser_interval_args(struct parser *parser, struct ast_expr *call);
+/* After a name: do arguments follow, perhaps after a mark, as in public.f#2(x)? */
+bool parser_at_call(struct parser *parser, const char *schema);
 /* OVER w, OVER (...), behind a call. */
 void parser_over(struct parser *parser, struct ast_expr *call);
 /* Behind WINDOW. */

@@ -160,11 +160,36 @@ static void call_suffix(struct parser *parser, struct ast_expr *node) {
     parser_over(parser, node);
 }
 
+/* value, name => value, or name := value */
+static struct ast_expr *call_argument(struct parser *parser) {
+    const struct sql_token *next = parser_at_function_name(parser) ? parser_peek(parser, 1) : NULL;
+    if (!next || next->kind != TOKEN_OTHER || !memchr(next->source.data, '=', next->source.len))
+        return parser_expr(parser);
+    struct ast_expr *named = parser_node(parser, AST_NAMED, parser_position(parser));
+    named->name = parser_label(parser);
+    parser_advance(parser);
+    add_next(parser, named);
+    return named;
+}
+
+bool parser_at_call(struct parser *parser, const char *schema) {
+    if (parser_at_self(parser, '(')) return true;
+    if (!schema || !parser_at_operator(parser, "#")) return false;
+    const struct sql_token *slot = parser_peek(parser, 1);
+    return slot->kind == TOKEN_INTEGER && slot->integer <= SQL_SLOTS_MAX &&
+           parser_peek(parser, 2)->self == '(';
+}
+
 struct ast_expr *parser_call(struct parser *parser, const char *schema, const char *name,
                              int position) {
     struct ast_expr *node = call_node(parser, name, position);
     node->is_plain_call = true;
     node->schema = schema;
+    if (parser_accept_operator(parser, "#")) {
+        int64_t slot = parser_peek(parser, 0)->integer;
+        node->slot = slot == 0 ? SQL_ANY_SLOT : (uint8_t)slot;
+        parser_advance(parser);
+    }
     parser_expect_self(parser, '(');
     if (parser_accept_operator(parser, "*")) {
         node->star = true;
@@ -172,15 +197,9 @@ struct ast_expr *parser_call(struct parser *parser, const char *schema, const ch
         parser_refuse_if(parser, KW_VARIADIC, "VARIADIC is");
         node->distinct = parser_accept(parser, KW_DISTINCT);
         if (!node->distinct) (void)parser_accept(parser, KW_ALL);
-        if (strcmp(name, "make_interval") == 0) {
-            parser_interval_args(parser, node);
-        } else {
-            add_next(parser, node);
-            add_rest(parser, node);
-        }
-        const struct sql_token *next = parser_peek(parser, 0);
-        if (next->kind == TOKEN_OTHER && memchr(next->source.data, '=', next->source.len) != NULL)
-            parser_refuse(parser, position, "calling a function with named arguments is");
+        do {
+            parser_add_arg(parser, node, call_argument(parser));
+        } while (parser_accept_self(parser, ','));
         if (parser_accept(parser, KW_ORDER)) call_order(parser, node);
     }
     parser_expect_self(parser, ')');
@@ -388,7 +407,7 @@ static struct ast_expr *name_expr(struct parser *parser) {
     }
     const char *name = names[count - 1];
     const char *qualifier = count > 1 ? names[count - 2] : NULL;
-    if (!star && function && parser_at_self(parser, '(')) {
+    if (!star && function && parser_at_call(parser, qualifier)) {
         return parser_call(parser, qualifier, name, position);
     }
     if (!column) parser_syntax_error(parser);

@@ -125,7 +125,7 @@ static struct ast_from *from_table(struct parser *parser) {
     }
     (void)parser_accept(parser, KW_ONLY);
     node->relation = parser_relation(parser);
-    if (parser_at_self(parser, '(')) {
+    if (parser_at_call(parser, node->relation.schema)) {
         return from_function(parser, node,
                              parser_call(parser, node->relation.schema, node->relation.name,
                                          node->relation.position));

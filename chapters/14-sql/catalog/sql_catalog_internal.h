@@ -20,7 +20,7 @@ enum { CATALOG_PROBES = 4096 };
 struct catalog_probe {
     uint64_t hash; /* of the name's key */
     hlc_timestamp read_at;
-    bool exists;
+    uint32_t slots;
 };
 
 struct sql_catalog_cache {

@@ -1,44 +1,66 @@
 /* sql_catalog_probe.c - see sql_catalog_probe.h. */
 #include "sql_catalog_probe.h"
 
+#include <ctype.h>
+
 #include "codec.h"
 #include "sql_catalog_expiry.h"
 #include "sql_catalog_internal.h"
 #include "sql_globals.h"
 #include "txn_history.h"
-#include "txn_locks.h"
+#include "txn_rows.h"
+
+enum { TERMINATOR_BYTES = 2 }; /* that put_ordered_bytes appends */
+
+/* The slot that the rest of a name stands for: "" is 1, and "2" is 2. 0: none. */
+static uint32_t slot_of(struct slice suffix) {
+    uint32_t slot = suffix.len == 0;
+    for (size_t i = 0; i < suffix.len; i++) {
+        slot = 10 * slot + suffix.data[i] - '0';
+        if (!isdigit(suffix.data[i]) || slot > SQL_SLOTS_MAX) return 0;
+    }
+    return slot;
+}
+
+static enum status scan_slots(struct txn *txn, struct txn_scan names, uint32_t *slots,
+                              struct sql_error *error) {
+    struct txn_rows rows = txn_rows_open(txn, names);
+    struct error lower;
+    while (txn_rows_next(&rows, &lower)) {
+        struct slice suffix = slice_from(rows.row->key, names.start.len);
+        uint32_t slot = slot_of(slice_of(suffix.data, suffix.len - TERMINATOR_BYTES));
+        if (slot != 0 && catalog_decode_name(rows.row->value).index_id == 0)
+            *slots |= 1U << (slot - 1);
+    }
+    return txn_rows_close(&rows) == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
 
 /* In a transaction of its own, so that the session's takes no snapshot and validates nothing. */
-static enum status read_probe(struct sql_context *context, struct slice key,
+static enum status read_probe(struct sql_context *context, struct txn_scan names,
                               struct catalog_probe *probe, struct sql_error *error) {
     struct txn_manager *txns = context->server->options.txns;
     struct txn *txn = txn_is_historical(context->txn)
                           ? txn_begin_at(txns, &context->request, txn_read_timestamp(context->txn))
                           : txn_begin(txns, &context->request);
-    struct buf value = BUF_INIT;
-    struct error lower;
-    enum status status = txn_peek(txn, key, &value, &lower);
-    probe->exists = status == STATUS_OK;
+    enum status status = scan_slots(txn, names, &probe->slots, error);
     probe->read_at = txn_read_timestamp(txn);
-    buf_deinit(&value);
     txn_free(txn);
-    return probe->exists || status == STATUS_NOT_FOUND ? STATUS_OK : sql_error_from(error, &lower);
+    return status;
 }
 
-static enum status probe_key(struct sql_context *context, struct slice key,
-                             struct sql_error *error) {
+static enum status probe_names(struct sql_context *context, struct txn_scan names, bool fresh,
+                               uint32_t *slots, struct sql_error *error) {
     const struct sql_catalog_view *view = &context->catalog;
-    if (view->txn && view->changed && txn_has_written_since(view->txn, key, 0)) return STATUS_OK;
     /* A read of the past must also work where the catalog's leader cannot be reached. */
     bool historical = view->txn && txn_is_historical(view->txn);
     if (!historical)
         TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
-    uint64_t hash = checksum64(key, 0);
-    struct catalog_probe *slot = &view->cache->probes[hash % CATALOG_PROBES], probe = *slot;
-    if (probe.hash != hash || !sql_catalog_is_current(view, probe.read_at)) {
-        probe.hash = hash;
-        TRY(read_probe(context, key, &probe, error));
-        if (!historical) *slot = probe;
+    uint64_t hash = checksum64(names.start, 0);
+    struct catalog_probe *cached = &view->cache->probes[hash % CATALOG_PROBES], probe = *cached;
+    if (fresh || probe.hash != hash || !sql_catalog_is_current(view, probe.read_at)) {
+        probe = (struct catalog_probe){.hash = hash};
+        TRY(read_probe(context, names, &probe, error));
+        if (!historical) *cached = probe;
     }
     struct sql_catalog_pins *pins = view->pins;
     /* A plan with the narrower scope expires too, but never polls. */
@@ -47,14 +69,31 @@ static enum status probe_key(struct sql_context *context, struct slice key,
         if (!pins->missed || probe.read_at < pins->missed_at) pins->missed_at = probe.read_at;
         if (scope > pins->missed) pins->missed = scope;
     }
-    return probe.exists ? STATUS_OK : STATUS_NOT_FOUND;
+    *slots = probe.slots;
+    if (!view->txn || !view->changed || !txn_has_written(view->txn, names.start, names.end))
+        return STATUS_OK;
+    return scan_slots(view->txn, names, slots, error);
+}
+
+enum status sql_catalog_probe_slots(struct sql_context *context, const char *schema,
+                                    const char *name, bool fresh, uint32_t *slots,
+                                    struct sql_error *error) {
+    struct buf end = BUF_INIT;
+    *slots = 0;
+    if (strncmp(schema, "pg_", strlen("pg_")) == 0) return STATUS_OK; /* these have no functions */
+    catalog_put_name_key(&end, context->catalog.database_id, schema, name);
+    end.len -= TERMINATOR_BYTES;
+    buf_append_byte(&end, '9' + 1);
+    struct txn_scan names = {
+        .start = slice_of(end.data, end.len - 1), .end = buf_slice(&end), .flags = TXN_LOOSE};
+    enum status status = probe_names(context, names, fresh, slots, error);
+    buf_deinit(&end);
+    return status;
 }
 
 enum status sql_catalog_probe(struct sql_context *context, const char *schema, const char *name,
                               struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    catalog_put_name_key(&key, context->catalog.database_id, schema, name);
-    enum status status = probe_key(context, buf_slice(&key), error);
-    buf_deinit(&key);
-    return status;
+    uint32_t slots;
+    TRY(sql_catalog_probe_slots(context, schema, name, false, &slots, error));
+    return slots != 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }

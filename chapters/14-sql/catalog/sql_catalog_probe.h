@@ -6,9 +6,14 @@
 
 #include "sql_context.h"
 
-/* OK: the name may exist, so look it up. NOT_FOUND leaves `error` alone; the plan that is being
- * bound expires with that answer. Not for temporary schemas. May suspend. */
+/* OK: a descriptor may have this name, so look it up. NOT_FOUND leaves `error` alone; the plan that
+ * is being bound expires with either answer. Not for temporary schemas. May suspend. */
 enum status sql_catalog_probe(struct sql_context *context, const char *schema, const char *name,
                               struct sql_error *error) MUST_CHECK;
+/* The same for all slots of a function (sql_overload.h), given the name of the first. Bit 0 stands
+ * for slot 1. `fresh` replaces the node's answer. */
+enum status sql_catalog_probe_slots(struct sql_context *context, const char *schema,
+                                    const char *name, bool fresh, uint32_t *slots,
+                                    struct sql_error *error) MUST_CHECK;
 
 #endif

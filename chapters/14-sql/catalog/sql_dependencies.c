@@ -6,6 +6,7 @@
 #include "sql_ast_walk.h"
 #include "sql_catalog_codec.h"
 #include "sql_domain.h"
+#include "sql_overload.h"
 #include "sql_parser.h"
 
 /* Has either a graph, or a view and a list. */
@@ -90,7 +91,6 @@ static enum status add_named(struct collector *c, uint64_t id, const char *schem
 static enum status visit_name(void *arg, const struct ast_expr *node) {
     struct collector *c = arg;
     const struct sql_table *table = c->table;
-    uint64_t id = 0;
     if (node->kind == AST_CAST && node->type->schema) {
         struct sql_enum_key key = {.schema = node->type->schema, .name = node->type->name};
         const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
@@ -98,12 +98,10 @@ static enum status visit_name(void *arg, const struct ast_expr *node) {
     }
     /* A function may embed a domain, so a domain lists the functions of its default in `uses`. */
     if (node->kind != AST_CALL || !node->schema || table->kind == AST_DOMAIN) return STATUS_OK;
-    for (uint32_t i = 0; i < table->routine_count; i++) {
-        const RoutineDescriptor *routine = table->routines[i];
-        if (strcmp(routine->name, node->name) == 0 && strcmp(routine->schema, node->schema) == 0)
-            id = routine->id;
-    }
-    return add_named(c, id, node->schema, sql_routine_key(c->arena, node->name));
+    const RoutineDescriptor *copy =
+        sql_find_pinned_copy(table->routines, table->routine_count, node);
+    return add_named(c, copy ? copy->id : 0, node->schema,
+                     sql_slot_key(c->arena, node->name, node->slot));
 }
 
 static bool visit_column(void *collector, struct sql_expr *node) {

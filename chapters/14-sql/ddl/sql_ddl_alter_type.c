@@ -7,6 +7,7 @@
 #include "sql_catalog_store.h"
 #include "sql_ddl_alter.h"
 #include "sql_index_method.h"
+#include "sql_overload.h"
 #include "sql_planner.h"
 #include "sql_sequences.h"
 #include "sql_tree.h"
@@ -141,14 +142,22 @@ enum status alter_set_type(struct alter *alter) {
 
 /* The literals of an expression took their types from the old columns. Printing the bound form
  * spells those out, so that `n > '5'` does not silently become a comparison of texts. */
-static const char *retyped_text(const struct alter *alter, const struct sql_table *before,
-                                const char *text, const struct sql_expr *bound) {
+static enum status retype_text(struct alter *alter, const struct sql_table *before,
+                               const char **text, const struct sql_expr *bound) {
+    struct ddl *ddl = alter->ddl;
     for (uint32_t c = 0; c < before->column_count; c++) {
-        if (before->columns[c].type.type != alter->table->columns[c].type.type &&
-            sql_expr_uses_column(bound, c))
-            return sql_expr_text(alter->ddl->arena, bound);
+        const struct sql_table_column *column = &alter->table->columns[c];
+        bool switched = false;
+        if (before->columns[c].type.type == column->type.type || !sql_expr_uses_column(bound, c))
+            continue;
+        TRY(sql_retype_rule(ddl_build(ddl), alter->table, bound, text, &switched, ddl->error));
+        /* With another function, entries and checks must be computed again. */
+        if (switched && !alter->conversions[c])
+            alter->conversions[c] = tree_column(ddl->arena, column->name);
+        alter->rewrites |= switched;
+        break;
     }
-    return text;
+    return STATUS_OK;
 }
 
 static enum status restore_index(struct alter *alter, const struct sql_table *before,
@@ -158,11 +167,10 @@ static enum status restore_index(struct alter *alter, const struct sql_table *be
         arena_dup(ddl->arena, index->columns, index->column_count * sizeof(*columns));
     for (uint32_t c = 0; c < index->column_count; c++) {
         columns[c] = sql_index_declared(&columns[c]);
-        columns[c].expression =
-            retyped_text(alter, before, columns[c].expression, columns[c].bound);
+        TRY(retype_text(alter, before, &columns[c].expression, columns[c].bound));
     }
     index->columns = columns;
-    index->predicate = retyped_text(alter, before, index->predicate, sql_index_predicate(index));
+    TRY(retype_text(alter, before, &index->predicate, sql_index_predicate(index)));
     return sql_bind_retyped_index(ddl_build(ddl), alter->table, index, ddl->error);
 }
 
@@ -174,7 +182,7 @@ static enum status restore_checks_and_indexes(struct alter *alter, const struct 
     struct sql_index *indexes =
         arena_dup(arena, before->indexes, before->index_count * sizeof(*indexes));
     for (uint32_t i = 0; i < before->check_count; i++)
-        checks[i].text = retyped_text(alter, before, checks[i].text, checks[i].bound);
+        TRY(retype_text(alter, before, &checks[i].text, checks[i].bound));
     for (uint32_t i = 1; i < before->index_count; i++)
         TRY(restore_index(alter, before, &indexes[i]));
     changed.checks = checks;

@@ -69,6 +69,15 @@ static enum status qualify_object_name(struct ddl *ddl, const struct sql_mention
     const char *const *path = ddl->catalog->path;
     struct sql_eval_context eval = {.arena = ddl->arena, .objects = &ddl->context->objects};
     struct sql_datum name;
+    if (literal->value.type == SQL_REGPROC && literal->id != 0) { /* its name finds only slot 1 */
+        struct sql_table function = {0};
+        enum status found = sql_catalog_read_uncached(ddl->catalog->txn, literal->id, ddl->arena,
+                                                      &function, ddl->error);
+        if (found != STATUS_NOT_FOUND) TRY(found);
+        if (function.kind == AST_FUNCTION && function.routines[0]->slot != 0)
+            return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "storing the OID of an overloaded function is not supported");
+    }
     ddl->catalog->path = empty_path;
     enum status status = sql_cast_datum(&eval, &literal->value, SQL_TYPED(SQL_TEXT),
                                         SQL_CAST_EXPLICIT, &name, ddl->error);
@@ -96,7 +105,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     struct ast_script script;
     bool is_new = create == ddl->statement->create_as;
     bool keeps_query = create->kind != AST_TABLE;
-    struct sql_expansions expansions = {.is_stored = is_new && keeps_query};
+    struct sql_expansions expansions = {.is_stored = is_new && keeps_query, .is_pinned = !is_new};
     struct sql_table_column *columns;
     struct sql_catalog_pins *outer = ddl->catalog->pins;
     struct sql_prepared *prepared = sql_prepared_new(ddl->context, ddl->arena->budget, "");

@@ -5,6 +5,7 @@
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_database.h"
+#include "sql_overload.h"
 #include "sql_system.h"
 
 enum { GRANTS_MAX = 1000 };
@@ -189,15 +190,12 @@ static enum status change_named(struct ddl *ddl, const struct ast_relation *name
         return statement->in_schemas ? change_all_in(ddl, named->name) : change_grants(ddl, object);
     }
     if (statement->target == AST_ON_FUNCTIONS) {
-        enum status status = ddl_find(ddl, named, &table);
-        if (status == STATUS_OK && !is_of_class(ddl, table))
-            return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not a %s",
-                                 named->name, sql_routine_noun(!table->routines[0]->procedure));
-        if (status == STATUS_OK && table->kind == AST_FUNCTION)
-            return change_grants(ddl, ddl_object_of(table));
-        if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_FUNCTION,
-                             "stored function %s does not exist", named->name);
+        const struct sql_overload_ops *overloads = ddl->context->objects.overloads;
+        if (!overloads)
+            return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_FUNCTION,
+                                 "stored function %s does not exist", named->name);
+        TRY(overloads->find(ddl_build(ddl), named->name, statement->routines, &table, ddl->error));
+        return change_grants(ddl, ddl_object_of(table));
     }
     if (sql_system_has_table(ddl->context, named->schema, named->name))
         return ddl_deny(ddl, "permission denied: \"%s\" is a system catalog", named->name);

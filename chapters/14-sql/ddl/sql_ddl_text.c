@@ -7,6 +7,7 @@
 #include "sql_array.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
+#include "sql_overload.h"
 #include "sql_parser.h"
 #include "sql_system.h"
 
@@ -212,6 +213,17 @@ static void edit_argument(struct editor *editor, int64_t number) {
         replace(editor, editor->at, editor->at + 1, sql_quote_name(editor->arena, name));
 }
 
+static void edit_name(struct editor *editor) {
+    size_t end = end_of_name(editor);
+    if (editor->after->kind != AST_FUNCTION) {
+        replace(editor, editor->at, end, new_name(editor));
+        return;
+    }
+    if (sql_is_mark(&editor->tokens[end])) end += 2;
+    replace(editor, editor->at, end,
+            sql_routine_pinned_name(editor->arena, editor->after->routines[0]));
+}
+
 /* f(x) becomes g(x) AS f. */
 static bool keep_output_name(struct editor *editor, const char *name) {
     FOR_EACH_MENTION(editor, mention) {
@@ -241,7 +253,7 @@ static enum status edit_token(struct editor *editor) {
         else if (mention->kind == SQL_MENTION_FROM)
             edit_from(editor, mention->name == NULL);
         else if (mention->kind == SQL_MENTION_NAME)
-            replace(editor, at, end_of_name(editor), new_name(editor));
+            edit_name(editor);
         else if (mention->kind == SQL_MENTION_RESULT)
             edit_result(editor, mention->name);
         else if (mention->kind == SQL_MENTION_LABEL)
@@ -311,7 +323,10 @@ static bool find_mentions(struct editor *editor, const struct sql_graph_node *no
         if (!is_name(token, object->schema) || token[1].self != '.' ||
             !is_name(&token[2], sql_object_name(object)) || token[3].self == '.')
             continue;
-        if ((token[3].self == '(') != (object->kind == AST_FUNCTION)) continue;
+        bool has_mark = sql_is_mark(&token[3]), is_call = has_mark || token[3].self == '(';
+        uint32_t slot = has_mark ? (uint32_t)token[4].integer : 0;
+        if (is_call != (object->kind == AST_FUNCTION)) continue;
+        if (is_call && !sql_same_slot(slot, object->routines[0]->slot)) continue;
         if (object->kind != AST_FUNCTION && is_range_name(editor, object->schema)) return false;
         bool has_alias = token[3].keyword == KW_AS || token[3].kind == TOKEN_IDENTIFIER;
         sql_build_mention(build, (struct sql_mention){sql_is_relation(object) ? SQL_MENTION_FROM

@@ -12,6 +12,7 @@
 #include "sql_catalog_store.h"
 #include "sql_datetime.h"
 #include "sql_parser.h"
+#include "sql_system_calls.h"
 #include "sql_system_globals.h"
 
 /* ---- descriptors ----------------------------------------------------------------------------- */
@@ -331,6 +332,7 @@ enum status system_make_rows(struct sql_system *system, const struct sql_table *
             sql_plugins_list_rows(system->context->server, rows);
         }
         TRY(rows->status);
+        TRY(system_check_calls(system, error));
         TRY(sql_pace_check(arena_pace(&system->arena), error));
         TRY(sql_arena_check(&system->arena, error));
         rows->page.keys = rows->keys;

@@ -11,6 +11,7 @@
 #include "sql_path.h"
 #include "sql_planner.h"
 #include "sql_shards.h"
+#include "sql_system_calls.h"
 #include "sql_system_globals.h"
 
 /* ---- indexes --------------------------------------------------------------------------------- */
@@ -210,7 +211,8 @@ static bool answer_view(const struct question *question, struct buf *out) {
     const struct system_relation *relation = question->relation;
     if (relation == NULL || relation->index != NULL || relation->table->query == NULL) return false;
     const struct sql_table *view = relation->table;
-    buf_printf(out, view->renames ? " SELECT * FROM (%s) renamed " : " %s", view->query);
+    buf_printf(out, view->renames ? " SELECT * FROM (%s) renamed " : " %s",
+               system_shown_text(question->system, view, view->query));
     for (uint32_t i = 0; view->renames && !view->columns[i].hidden; i++) {
         buf_append_string(out, i == 0 ? "(" : ", ");
         sql_put_identifier(out, view->columns[i].name);
@@ -521,5 +523,5 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     out->is_null = answers[asked] == NULL || !answers[asked](&question, &text);
     if (!out->is_null) out->text = arena_dup_slice(arena, buf_slice(&text));
     buf_deinit(&text);
-    return STATUS_OK;
+    return system_check_calls(question.system, error);
 }

@@ -5,15 +5,14 @@
 #include "sql_binder.h"
 #include "sql_domain.h"
 #include "sql_index_method.h"
+#include "sql_routine.h"
+#include "sql_system_calls.h"
 #include "sql_system_internal.h"
 
 static bool unqualify(void *arg, struct sql_expr *node) {
     struct sql_system *system = arg;
-    if (node->kind == SQL_EXPR_CALL && node->call.function->schema) {
-        struct sql_function *copy = arena_dup(&system->arena, node->call.function, sizeof(*copy));
-        if (system_is_visible(system, copy->schema, "")) copy->schema = "";
-        node->call.function = copy;
-    }
+    if (node->kind == SQL_EXPR_CALL && !node->call.is_operator && !node->call.domain)
+        system_qualify_call(system, node);
     const struct sql_enum **type =
         sql_expr_checked_domain(node) ? &node->call.domain : &node->enumeration;
     if (*type && system_is_enum_visible(system, *type)) {
@@ -33,6 +32,12 @@ static bool cast_to_base(void *build, struct sql_expr *node) {
                     node->kind == SQL_EXPR_DISTINCT;
     for (uint32_t i = 0; (is_built_in || compares) && i < node->arg_count; i++)
         node->args[i] = sql_build_base_value(build, node->args[i]);
+    /* Without the cast, another overload might take the domain. */
+    for (uint32_t i = 0; sql_expr_routine(node) && i < node->call.function->arg_count; i++) {
+        struct sql_parameter to = node->call.function->parameters[i];
+        if (to.domain == 0 && !sql_type_is_pseudo(to.type))
+            node->args[to.place] = sql_build_base_value(build, node->args[to.place]);
+    }
     return true;
 }
 

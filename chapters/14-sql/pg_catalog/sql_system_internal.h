@@ -144,8 +144,6 @@ const char *system_name_of(struct sql_system *system, enum sql_type type, uint32
 /* What a type's name, or a function's name with its argument types, stands for. */
 enum status system_parse_type(struct sql_context *context, struct arena *arena, struct slice text,
                               uint32_t *out, struct sql_error *error) MUST_CHECK;
-enum status system_parse_signature(struct arena *arena, struct slice text, uint32_t *out,
-                                   struct sql_error *error) MUST_CHECK;
 
 /* ---- enum types ------------------------------------------------------------------------------ */
 

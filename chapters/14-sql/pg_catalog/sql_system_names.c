@@ -3,6 +3,7 @@
 #include "sql_catalog_store.h"
 #include "sql_database.h"
 #include "sql_lexer.h"
+#include "sql_system_calls.h"
 #include "sql_system_globals.h"
 
 /* ---- identifiers ----------------------------------------------------------------------------- */

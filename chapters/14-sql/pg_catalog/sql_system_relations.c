@@ -7,6 +7,7 @@
 #include "sql_domain.h"
 #include "sql_index_method.h"
 #include "sql_planner.h"
+#include "sql_system_calls.h"
 #include "sql_system_globals.h"
 
 /* ---- relations ------------------------------------------------------------------------------- */
@@ -261,7 +262,7 @@ const char *system_default_text(struct system_rows *rows, const struct sql_table
                                 const struct sql_table_column *column) {
     struct sql_expr *value =
         system_definition(rows->system, table, column->default_text, column->type);
-    if (value == NULL) return column->default_text;
+    if (value == NULL) return system_shown_text(rows->system, table, column->default_text);
     (void)sql_expr_walk(value, name_object, rows);
     return sql_expr_text(&rows->system->arena, value);
 }

@@ -9,6 +9,7 @@
 #include "sql_parser.h"
 #include "sql_registry.h"
 #include "sql_routine.h"
+#include "sql_system_calls.h"
 #include "sql_system_globals.h"
 
 /* ---- types ----------------------------------------------------------------------------------- */

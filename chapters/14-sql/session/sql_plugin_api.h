@@ -22,6 +22,7 @@
 
 /* Adding an index method, rows of system tables, and triggers. */
 #include "sql_inverted.h"
+#include "sql_system_calls.h"
 #include "sql_system_rows.h"
 #include "sql_triggers.h"
 

@@ -179,7 +179,8 @@ static enum status bind_directly(struct pl_plan *plan) {
 
 /* An expression that was bound directly has chosen among the built-in functions alone. */
 static bool needs_catalog(const struct pl_plan *plan, struct pl_frame *frame) {
-    return plan->expr && plan->may_overload &&
+    return plan->expr && plan->query->has_call &&
+           (plan->may_overload || routine_path_hides_catalog(frame->context)) &&
            routine_may_be_overloaded(frame->context, &frame->scratch, plan->query->expr);
 }
 
@@ -291,6 +292,7 @@ enum sql_effects pl_effects(struct pl_frame *frame) {
     const struct pl_program *program = &function->program;
     bool has_rows = program->result >= PL_TRIGGER_ROW;
     uint64_t shape = has_rows ? frame->slots[PL_NEW].shape.hash : 1;
+    function->may_overload |= routine_path_hides_catalog(frame->context);
     if (function->effects_for == shape && !(function->may_overload && pl_may_call_overload(frame)))
         return function->effects;
     enum sql_effects effects = SQL_EFFECTS_NONE;

@@ -7,7 +7,6 @@
 #include "codec.h"
 #include "feature_level.h"
 #include "mem.h"
-#include "routine_overload.h"
 #include "routines.h"
 #include "rpc.h"
 #include "sql_access.h"
@@ -263,12 +262,15 @@ enum status routine_run(struct pl_frame *frame) {
         return STATUS_INVALID;
     }
     frame->context->hold_notice = hold_notice;
+    uint64_t outer = session->running, id = frame->function->program.routine->id;
+    if (id != 0) session->running = id;
     session->depth++;
     if (frame->function->program.routine->self_contained || !co_self())
         run_here(&call);
     else
         call.status = run_on_new_stack(&call);
     session->depth--;
+    session->running = outer;
     /* The row was the function's, and not that of the statement which called it. */
     if (call.status != STATUS_OK && frame->error->cause == CAUSE_CONSTRAINT)
         frame->error->cause = CAUSE_NONE;
@@ -453,7 +455,6 @@ void *routine_start(struct sql_server *server) {
     sql_routine_interpreter = interpret;
     sql_routine_rows_interpreter = interpret_rows;
     sql_routine_prover = prove;
-    sql_overloads = &routine_overloads;
     return co_pool_new(server->options.env, STACKS_MAX);
 }
 

@@ -26,6 +26,7 @@ struct routine_session {
     struct routine_entry *cache;
     struct routine_notices notices;
     unsigned depth, trigger_depth;
+    uint64_t running; /* the ID of the innermost stored function, or 0 */
 };
 
 struct routine_session *routine_session_of(struct sql_context *context);

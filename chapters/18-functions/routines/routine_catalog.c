@@ -4,6 +4,7 @@
 
 #include "mem.h"
 #include "routine_call.h"
+#include "routine_statements.h"
 #include "sql_acl.h"
 #include "sql_domain.h"
 #include "sql_path.h"
@@ -39,6 +40,16 @@ static const char *type_name(struct sql_system *system, uint32_t oid) {
 static const char *visible_name(struct sql_system *system, const char *schema, const char *name) {
     return sql_quote_qualified(&system->arena,
                                system_is_visible(system, schema, "") ? NULL : schema, name);
+}
+
+/* A copy whose default arguments and RETURN body have no marks. */
+static const RoutineDescriptor *shown_routine(struct sql_system *system,
+                                              const struct sql_table *descriptor) {
+    struct sql_table *copy = sql_table_copy(&system->arena, descriptor);
+    struct sql_texts texts = sql_table_texts(&system->arena, copy);
+    for (size_t i = 0; i < texts.count; i++)
+        *texts.items[i].text = system_shown_text(system, descriptor, *texts.items[i].text);
+    return copy->routines[0];
 }
 
 enum parameter_list { WITH_DEFAULTS, WITHOUT_DEFAULTS, TABLE_COLUMNS };
@@ -141,7 +152,10 @@ static const char *condition_of(struct sql_system *system, const struct sql_tabl
     struct sql_error ignored = {0};
     const char *condition;
     if (trigger->condition[0] == '\0') return NULL;
-    return trigger_condition_text(table, trigger, &system->arena, &condition, &ignored) == STATUS_OK
+    TriggerDescriptor shown = *trigger;
+    shown.condition =
+        arena_strdup(&system->arena, system_shown_text(system, table, trigger->condition));
+    return trigger_condition_text(table, &shown, &system->arena, &condition, &ignored) == STATUS_OK
                ? condition
                : trigger->condition;
 }
@@ -183,7 +197,7 @@ static void put_element(struct buf *array, const char *element) {
 static void add_function(struct system_rows *rows, const struct sql_table *descriptor) {
     static const char *const volatilities[] = {"i", "s", "v"};
     struct sql_system *system = rows->system;
-    const RoutineDescriptor *routine = descriptor->routines[0];
+    const RoutineDescriptor *routine = shown_routine(system, descriptor);
     struct buf types = BUF_INIT, names = BUF_INIT, settings = BUF_INIT, values = BUF_INIT;
     int64_t defaults = 0;
     bool named = false;
@@ -257,7 +271,7 @@ static bool is_shown(struct system_rows *rows, const struct sql_table *descripto
 }
 
 static void add_standard_function(struct system_rows *rows, const struct sql_table *descriptor) {
-    const RoutineDescriptor *routine = descriptor->routines[0];
+    const RoutineDescriptor *routine = shown_routine(rows->system, descriptor);
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
@@ -278,7 +292,7 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
 }
 
 static void add_parameters(struct system_rows *rows, const struct sql_table *descriptor) {
-    const RoutineDescriptor *routine = descriptor->routines[0];
+    const RoutineDescriptor *routine = shown_routine(rows->system, descriptor);
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
@@ -370,28 +384,33 @@ void routine_list_rows(struct system_rows *rows) {
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-/* 'f'::regproc and 'f(integer)'::regprocedure, unless a built-in function has that name. */
+/* 'f'::regproc and 'f(integer)'::regprocedure, unless that means a built-in function. */
 static enum status find_oid(struct sql_context *context, struct slice written, struct arena *arena,
                             struct sql_datum *out, struct sql_error *error) {
     struct sql_error ignored = {0};
-    struct parser parser = {.arena = arena, .error = &ignored};
+    struct ast_signature signature;
+    struct sql_catalog_pins *pins = context->catalog.pins;
     const struct sql_table *descriptor;
-    sql_lexer_init(&parser.lexer, arena, written);
-    struct ast_relation name = parser_relation(&parser);
-    if (parser_failed(&parser) || (!name.schema && system_function_oid(name.name) != 0))
+    uint32_t built_in;
+    if (routine_parse_signature(arena, written, AST_ANY_ROUTINE, &signature, &ignored) != STATUS_OK)
         return STATUS_NOT_FOUND;
-    TRY(context->objects.find_routine(context->objects.context, name.schema,
-                                      sql_routine_key(arena, name.name), &descriptor, error));
-    out->integer = sql_table_oid(descriptor->id);
-    return STATUS_OK;
+    if (!signature.name.schema && system_function_oid(signature.name.name) != 0 &&
+        (!signature.has_args ||
+         system_parse_signature(arena, written, &built_in, &ignored) == STATUS_OK))
+        return STATUS_NOT_FOUND;
+    if (!pins) context->catalog.pins = &context->catalog.used;
+    enum status status = routine_find_written(context, arena, &signature, &descriptor, error);
+    context->catalog.pins = pins;
+    if (status == STATUS_OK) out->integer = sql_table_oid(descriptor->id);
+    return status;
 }
 
 static const char *about_function(struct sql_system *system, enum sql_question question,
                                   const struct sql_table *descriptor) {
-    const RoutineDescriptor *routine = descriptor->routines[0];
+    if (question == SQL_ASK_NAME)
+        return visible_name(system, descriptor->schema, sql_object_name(descriptor));
+    const RoutineDescriptor *routine = shown_routine(system, descriptor);
     switch (question) {
-    case SQL_ASK_NAME:
-        return visible_name(system, routine->schema, routine->name);
     case SQL_ASK_RESULT:
         return result_of(system, routine);
     case SQL_ASK_FUNCTION:
@@ -434,6 +453,7 @@ enum status routine_answer(struct sql_context *context, enum sql_question questi
     TRY(system_about(context, (uint32_t)args[0].integer, &system, error));
     bool pretty = arg_count > 1 && args[1].type == SQL_BOOL && !args[1].is_null && args[1].boolean;
     const char *answer = about(system, question, (uint32_t)args[0].integer, pretty);
+    TRY(system_check_calls(system, error));
     if (!answer) return STATUS_NOT_FOUND;
     out->text = arena_dup_slice(arena, slice_of_string(answer));
     out->is_null = false;

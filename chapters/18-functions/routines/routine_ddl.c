@@ -3,6 +3,7 @@
  * A change of a function also stores the tables that hold a copy of it (sql_dependencies.h), in
  * the same transaction. */
 #include "routine_call.h"
+#include "routine_overload.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
 #include "sql_path.h"
@@ -62,15 +63,25 @@ static bool looks_up_domain(const RoutineDescriptor *routine) {
 static enum status check_call(struct ddl *ddl, const RoutineDescriptor *routine,
                               const struct ast_expr *call) {
     if (!call) return STATUS_OK;
-    struct ast_signature signature = {{call->schema, call->name, 0}, .class = AST_ONLY_PROCEDURE};
-    const struct sql_table *called;
+    struct sql_overloads called;
     TRY(ddl_require_level(ddl, FEATURE_LEVEL_6, "CALL"));
     if (routine->plpgsql || !tree_of(ddl)->body || !routine_checks_bodies(ddl)) return STATUS_OK;
-    enum status status = routine_find(ddl, &signature, true, &called);
-    if (status == STATUS_OK && called->routines[0]->n_outputs > 0)
-        return ROUTINE_REFUSE(
-            ddl, "calling procedures with output arguments is not supported in SQL functions");
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    TRY(routine_overloads.list(ddl_build(ddl), call->schema, call->name, SQL_SEARCH_VALIDATED,
+                               &called, ddl->error));
+    bool has_outputs = called.count > 0; /* whichever overload it means */
+    for (size_t i = 0; i < called.count; i++) {
+        const RoutineDescriptor *overload = called.items[i].descriptor->routines[0];
+        has_outputs &= overload->procedure && overload->n_outputs > 0;
+    }
+    if (!has_outputs) return STATUS_OK;
+    return ROUTINE_REFUSE(
+        ddl, "calling procedures with output arguments is not supported in SQL functions");
+}
+
+static enum status check_result_variable(struct ddl *ddl, const RoutineDescriptor *routine) {
+    if (sql_type_is_pseudo(sql_routine_type(routine->result_oid)))
+        return ddl_require_level(ddl, FEATURE_LEVEL_7, "$0");
+    return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "variable \"$0\" does not exist");
 }
 
 /* Applies the statement's options, and parses the body. The routine must have its ID. */
@@ -93,6 +104,7 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     TRY(routine_check_settings(ddl->context, routine->body, ddl->error));
     if (tree->is_return && !routine->plpgsql) TRY(routine_pin_body(ddl, routine));
     TRY(routine_parse(ddl->arena, ddl->context, routine, &program, ddl->error));
+    if (program.has_result_variable) TRY(check_result_variable(ddl, routine));
     for (uint32_t i = 0; i < program.query_count; i++)
         TRY(check_call(ddl, routine, routine_call_of(program.queries[i]->statement)));
     if (!routine->plpgsql && program.result != PL_VOID && program.query_count == 0)
@@ -163,7 +175,29 @@ static enum status store(struct ddl *ddl, const struct sql_table *descriptor,
 
 /* ---- the statements -------------------------------------------------------------------------- */
 
-/* NOT_FOUND if the name is free. Sets routine->schema and routine->name. */
+/* Takes the lowest free slot, and returns NOT_FOUND. The reads are validated, so one of two
+ * concurrent creators is retried, as is one whose list of `known` overloads is out of date. */
+static enum status take_slot(struct ddl *ddl, RoutineDescriptor *routine,
+                             struct sql_overloads known) {
+    for (uint32_t slot = 1; slot <= SQL_SLOTS_MAX; slot++) {
+        struct sql_catalog_name taken;
+        const struct sql_table *other;
+        routine->slot = slot == 1 ? 0 : slot;
+        TRY(sql_catalog_read_name(ddl->catalog, routine->schema,
+                                  sql_slot_key(ddl->arena, routine->name, slot), &taken,
+                                  ddl->error));
+        TRY(ddl_require_level(ddl, FEATURE_LEVEL_7, "overloading a stored function"));
+        TRY(sql_catalog_view_read_id(ddl->catalog, taken.table_id, &other, ddl->error));
+        bool is_listed = other->kind != AST_FUNCTION;
+        for (size_t i = 0; i < known.count; i++)
+            is_listed |= known.items[i].descriptor->id == other->id;
+        if (!is_listed) return sql_error_from_status(ddl->error, STATUS_CONFLICT);
+    }
+    return sql_error_set(ddl->error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                         "a schema can have at most %d functions of one name", SQL_SLOTS_MAX);
+}
+
+/* NOT_FOUND if the signature is free. Sets the routine's schema, name and slot. */
 static enum status place(struct ddl *ddl, const struct ast_relation *name,
                          RoutineDescriptor *routine, const struct sql_table **existing) {
     const char *schema;
@@ -175,13 +209,18 @@ static enum status place(struct ddl *ddl, const struct ast_relation *name,
     routine->schema = routine_text(ddl, schema);
     routine->name = routine_text(ddl, name->name);
     TRY(check_not_hidden(ddl, routine));
-    TRY(ddl_find(ddl, &(struct ast_relation){schema, sql_routine_key(ddl->arena, name->name), 0},
-                 existing));
-    if ((*existing)->kind == AST_FUNCTION && routine_same_inputs((*existing)->routines[0], routine))
-        return STATUS_OK;
-    (void)ROUTINE_REFUSE(ddl, "overloading function %s is not supported", name->name);
-    sql_error_hint(ddl->error, "A schema has one function of each name.");
-    return STATUS_INVALID;
+    struct sql_overloads all;
+    TRY(routine_overloads.list(ddl_build(ddl), schema, name->name, SQL_SEARCH_VALIDATED, &all,
+                               ddl->error));
+    for (size_t i = 0; i < all.count; i++) {
+        *existing = all.items[i].descriptor;
+        routine->slot = (*existing)->routines[0]->slot;
+        if (routine_same_inputs((*existing)->routines[0], routine)) return STATUS_OK;
+    }
+    /* A new overload can take over the calls of the others, even those that name the schema. */
+    for (size_t i = 0; i < all.count; i++)
+        TRY(routine_require_owner(ddl, all.items[i].descriptor));
+    return take_slot(ddl, routine, all);
 }
 
 static enum status refuse_duplicate(struct ddl *ddl, const RoutineDescriptor *routine) {
@@ -217,8 +256,8 @@ static enum status create_function(struct ddl *ddl) {
     enum status status = place(ddl, &tree->functions->name, &routine, &existing);
     if (status != STATUS_NOT_FOUND)
         return status == STATUS_OK ? replace(ddl, existing, &routine) : status;
-    struct sql_table descriptor =
-        ddl_rowless(AST_FUNCTION, routine.schema, sql_routine_key(ddl->arena, routine.name));
+    struct sql_table descriptor = ddl_rowless(AST_FUNCTION, routine.schema,
+                                              sql_slot_key(ddl->arena, routine.name, routine.slot));
     TRY(sql_catalog_new_id(ddl->catalog, &descriptor.id, ddl->error));
     routine.id = descriptor.id;
     TRY(complete(ddl, &routine));
@@ -244,7 +283,11 @@ static enum status alter_function(struct ddl *ddl) {
         if (!name.name) name.name = routine.name;
         enum status status = place(ddl, &name, &routine, &existing);
         if (status != STATUS_NOT_FOUND) TRY(status);
-        return ddl_rename(ddl, descriptor, tree->new_name.schema, tree->new_name.name);
+        if (status == STATUS_OK && existing->id != descriptor->id)
+            return refuse_duplicate(ddl, &routine);
+        struct sql_table *moved = sql_table_copy(ddl->arena, descriptor);
+        moved->routines[0]->slot = routine.slot;
+        return ddl_rename(ddl, moved, tree->new_name.schema, tree->new_name.name);
     }
     TRY(complete(ddl, &routine));
     return store(ddl, descriptor, &routine);

@@ -117,6 +117,19 @@ static void add_signature(struct parser *parser, struct ast_function *function) 
     APPEND(parser, function->functions, function->function_count, parsed);
 }
 
+enum status routine_parse_signature(struct arena *arena, struct slice text,
+                                    enum ast_routine_class class, struct ast_signature *out,
+                                    struct sql_error *error) {
+    struct parser parser = {.arena = arena, .error = error};
+    struct ast_function function = {.class = class};
+    sql_lexer_init(&parser.lexer, arena, text);
+    add_signature(&parser, &function);
+    if (parser_peek(&parser, 0)->kind != TOKEN_END) parser_syntax_error(&parser);
+    *out = function.functions[0];
+    error->position = 0; /* it would not be one in the statement */
+    return parser.status;
+}
+
 static void set_once(struct parser *parser, int *option, int value) {
     if (*option != AST_NOT_WRITTEN)
         parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR, "conflicting or redundant options");

@@ -143,10 +143,19 @@ void routine_nested_end(struct routine_nested *nested) {
 
 /* ---- running --------------------------------------------------------------------------------- */
 
+/* The number of the argument for each output, or the number of arguments if it has none. */
 static const uint32_t *output_positions(const struct sql_prepared *call, struct arena *arena) {
     uint32_t *positions = ARENA_ARRAY(arena, uint32_t, call->column_count + 1);
-    for (size_t c = 0; c < call->column_count; c++)
-        positions[c] = routine_called_by(call)->outputs[c]->position;
+    struct ast_exprs args = routine_call_of(call->statement)->args;
+    for (size_t c = 0; c < call->column_count; c++) {
+        const RoutineArgument *output = routine_called_by(call)->outputs[c];
+        for (; positions[c] < args.count; positions[c]++) {
+            const struct ast_expr *arg = args.items[positions[c]];
+            if (arg->kind == AST_NAMED ? strcmp(arg->name, output->name) == 0
+                                       : positions[c] == output->position)
+                break;
+        }
+    }
     return positions;
 }
 

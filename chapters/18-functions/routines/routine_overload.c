@@ -3,11 +3,11 @@
 
 #include "feature_level.h"
 #include "routine_call.h"
+#include "routine_statements.h"
 #include "sql_access.h"
 #include "sql_ast_walk.h"
 #include "sql_binder.h"
 #include "sql_catalog_probe.h"
-#include "sql_dependencies.h"
 #include "sql_path.h"
 #include "sql_plugin_api.h"
 #include "sql_rights.h"
@@ -16,20 +16,15 @@ struct search {
     struct sql_context *context;
     struct arena *arena;
     struct sql_error *error;
-    const RoutineDescriptor *caller; /* whose body has the call; or NULL */
 };
-
-static enum status probe(const struct search *search, const char *schema, const char *key) {
-    if (strncmp(schema, "pg_", strlen("pg_")) == 0) return STATUS_NOT_FOUND;
-    return sql_catalog_probe(search->context, schema, key, search->error);
-}
 
 static enum status require_no_overload(void *arg, const struct ast_expr *node) {
     const struct search *search = arg;
     if (!node->is_plain_call) return STATUS_OK;
     const char *key = sql_routine_key(search->arena, node->name), *named[] = {node->schema, NULL};
     for (const char *const *at = node->schema ? named : search->context->catalog.path; *at; at++)
-        if (probe(search, *at, key) != STATUS_NOT_FOUND) return STATUS_EXISTS;
+        if (sql_catalog_probe(search->context, *at, key, search->error) != STATUS_NOT_FOUND)
+            return STATUS_EXISTS;
     return STATUS_OK;
 }
 
@@ -41,90 +36,117 @@ bool routine_may_be_overloaded(struct sql_context *context, struct arena *arena,
            ast_expr_walk(expr, require_no_overload, &search) != STATUS_OK;
 }
 
-/* NOT_FOUND if the function's owner would capture the calls of another role. */
-static enum status check_trusted(const struct search *search, const struct sql_table *function) {
-    struct sql_context *context = search->context;
-    const struct sql_table *caller;
-    uint32_t owner = sql_acl_owner(&function->acl);
-    if (owner == context->identity.role || owner == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, search->error));
-    const RoleDescriptor *role = sql_role_by_oid(context->identity.globals, owner);
-    if (role && (role->attributes & SQL_SUPERUSER)) return STATUS_OK;
-    if (!search->caller || search->caller->id == 0) return STATUS_NOT_FOUND;
-    TRY(sql_catalog_view_find_id(&context->catalog, search->caller->id, &caller, search->error));
-    return sql_acl_owner(&caller->acl) == owner ? STATUS_OK : STATUS_NOT_FOUND;
+static bool is_level_7(const struct sql_context *context) {
+    return feature_enabled(context->server->options.features, FEATURE_LEVEL_7);
 }
 
-/* NOT_FOUND if the current role lacks USAGE on the function's schema. */
-static enum status check_usable(const struct search *search, const struct sql_table *function) {
-    struct sql_context *context = search->context;
-    struct sql_rights_key key = {function->id, context->identity.role,
-                                 context->catalog.changed ? SQL_IN_TRANSACTION : SQL_AT_PRESENT};
-    struct sql_object_rights rights;
-    if (key.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, search->error));
-    TRY(sql_rights_find(context, key, 0, &rights, search->error));
-    return rights.uses_schema ? STATUS_OK : STATUS_NOT_FOUND;
+bool routine_path_hides_catalog(const struct sql_context *context) {
+    if (!context || !context->catalog.path[0]) return false;
+    for (const char *const *at = context->catalog.path + 1; *at; at++)
+        if (strcmp(*at, "pg_catalog") == 0) return is_level_7(context);
+    return false;
 }
 
-/* NOT_FOUND if an index uses the caller. The index computes it without the catalog, and queries
- * must agree with the index. */
-static enum status check_not_indexed(const struct search *search) {
-    const RoutineDescriptor *caller = search->caller;
-    if (!caller || !caller->self_contained || caller->volatility != SQL_IMMUTABLE) return STATUS_OK;
-    struct sql_catalog_view view = search->context->catalog;
-    struct sql_catalog_tables tables;
-    struct sql_graph graph;
-    view.loose = true;
-    TRY(sql_catalog_read_all(&view, search->arena, &tables, search->error));
-    TRY(sql_graph_build(search->arena, tables, &graph, search->error));
-    const struct sql_graph_node *node = sql_graph_find(&graph, caller->id);
-    for (size_t i = 0; node && i < node->dependents.count; i++)
-        if (node->dependents.items[i].dependent.kind == SQL_PART_INDEX) return STATUS_NOT_FOUND;
+static bool is_catalog_first(const struct sql_objects *objects) {
+    return !routine_path_hides_catalog(sql_session_context(objects->context));
+}
+
+/* ---- listing --------------------------------------------------------------------------------- */
+
+/* *out is NULL unless the key names a function. */
+static enum status read_slot(const struct search *search, const char *schema, const char *key,
+                             bool validated, const struct sql_table **out) {
+    struct sql_context *context = search->context;
+    enum status status =
+        validated ? sql_catalog_view_read(&context->catalog, schema, key, out, search->error)
+                  : context->objects.find_routine(context->objects.context, schema, key, out,
+                                                  search->error);
+    if (status != STATUS_OK || (*out)->kind != AST_FUNCTION) *out = NULL;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static void add(struct arena *arena, struct sql_overloads *list, const struct sql_table *descriptor,
+                uint32_t position) {
+    ARENA_GROW(arena, list->items, list->count);
+    list->items[list->count++] =
+        (struct sql_overload){.descriptor = descriptor, .position = position};
+}
+
+/* Schemas have even positions, so that the extensions can stand just after public. */
+static enum status list(const struct sql_build *build, const char *schema, const char *name,
+                        enum sql_overload_search how, struct sql_overloads *out,
+                        struct sql_error *error) {
+    struct sql_context *context = sql_session_context(build->objects->context);
+    const struct search search = {.context = context, .arena = build->arena, .error = error};
+    const struct sql_owner_path *owner_path = schema ? NULL : context->catalog.owner_path;
+    const char *key = sql_routine_key(build->arena, name), *named[] = {schema, NULL};
+    const struct sql_table *first = NULL, *found;
+    bool validated = how == SQL_SEARCH_VALIDATED;
+    uint32_t position = 2;
+    *out = (struct sql_overloads){.extension_position = UINT32_MAX};
+    if (how != SQL_SEARCH_CACHED) TRY(read_slot(&search, schema, key, validated, &first));
+    for (const char *const *at = schema ? named : context->catalog.path; *at; at++, position += 2) {
+        uint32_t slots = 0;
+        bool has_first = first && strcmp(first->schema, *at) == 0;
+        if (!out->catalog_position && strcmp(*at, "pg_catalog") == 0)
+            out->catalog_position = position;
+        if (strcmp(*at, "public") == 0) out->extension_position = position + 1;
+        if (has_first) add(build->arena, out, first, position);
+        if (how == SQL_SEARCH_CACHED || validated || is_level_7(context))
+            TRY(sql_catalog_probe_slots(context, *at, key, how >= SQL_SEARCH_FRESH, &slots, error));
+        for (uint32_t slot = 1; slots != 0; slot++, slots >>= 1) {
+            if (!(slots & 1) || (slot == 1 && has_first)) continue;
+            TRY(read_slot(&search, *at, sql_slot_key(build->arena, name, slot), validated, &found));
+            if (found && !(owner_path && owner_path->hides(owner_path, found)))
+                add(build->arena, out, found, position);
+        }
+    }
     return STATUS_OK;
 }
 
-static enum status find_in_schema(const struct search *search, const char *schema, const char *name,
-                                  const struct sql_table **out) {
-    const struct sql_objects *objects = &search->context->objects;
-    const char *key = sql_routine_key(search->arena, name);
-    TRY(probe(search, schema, key));
-    return objects->find_routine(objects->context, schema, key, out, search->error);
+/* ---- trust ----------------------------------------------------------------------------------- */
+
+/* The role that wrote the call: the owner of the function around it, also around its EXECUTE. */
+static enum status find_author(struct sql_context *context, const struct sql_build *build,
+                               uint32_t *out, struct sql_error *error) {
+    const RoutineDescriptor *caller = build->variables ? build->variables->routine : NULL;
+    const struct sql_table *descriptor;
+    uint64_t id = caller ? caller->id : 0;
+    if (id == 0 && is_level_7(context)) id = routine_session_of(context)->running;
+    *out = context->identity.role;
+    if (id == 0) return STATUS_OK;
+    enum status status =
+        context->objects.find_by_id(context->objects.context, id, &descriptor, error);
+    if (status == STATUS_OK) *out = sql_acl_owner(&descriptor->acl);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it is being created */
 }
 
-static enum status find_on_path(const struct search *search, struct sql_build *build,
-                                const char *name, const struct sql_table **out) {
-    enum status status = STATUS_NOT_FOUND;
-    for (const char *const *at = search->context->catalog.path; *at; at++) {
-        status = find_in_schema(search, *at, name, out);
-        if (status == STATUS_OK) {
-            build->only_for_role = search->context->identity.role;
-            status = check_trusted(search, *out);
-        }
-        if (status == STATUS_OK) status = check_usable(search, *out);
-        if (status != STATUS_NOT_FOUND) break;
-    }
-    return status == STATUS_OK ? check_not_indexed(search) : status;
+static enum status trust(struct sql_build *build, const struct sql_table *function,
+                         enum sql_trust *out, struct sql_error *error) {
+    struct sql_context *context = sql_session_context(build->objects->context);
+    struct sql_rights_key key = {.id = function->id,
+                                 .role = context->identity.role,
+                                 .moment = context->catalog.changed ? SQL_IN_TRANSACTION
+                                                                    : SQL_AT_PRESENT};
+    struct sql_object_rights rights = {.uses_schema = true};
+    uint32_t owner = sql_acl_owner(&function->acl), author;
+    build->only_for_role = key.role;
+    if (key.role != SQL_ROLE_ADMINISTRATOR || owner != SQL_ROLE_ADMINISTRATOR)
+        TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
+    if (key.role != SQL_ROLE_ADMINISTRATOR) TRY(sql_rights_find(context, key, 0, &rights, error));
+    *out = rights.uses_schema ? SQL_TRUSTED : SQL_NO_USAGE;
+    if (!rights.uses_schema || owner == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    const RoleDescriptor *role = sql_role_by_oid(context->identity.globals, owner);
+    if (role && (role->attributes & SQL_SUPERUSER)) return STATUS_OK;
+    if (owner == key.role && !is_level_7(context)) return STATUS_OK; /* as in release 0.8 */
+    TRY(find_author(context, build, &author, error));
+    if (owner != author) *out = SQL_UNTRUSTED;
+    return STATUS_OK;
 }
 
-static enum status find(struct sql_build *build, const struct ast_expr *call,
-                        const struct sql_table **out, struct sql_error *error) {
-    struct sql_context *context = routine_context_of(build->objects);
-    if (!context) return STATUS_NOT_FOUND;
-    struct sql_catalog_pins *pins = context->catalog.pins;
-    struct arena scratch;
-    struct search search = {context, &scratch, error,
-                            build->variables ? build->variables->routine : NULL};
-    arena_init_from(&scratch, build->arena->budget);
-    if (!pins) context->catalog.pins = &context->catalog.used;
-    enum status status = call->schema ? find_in_schema(&search, call->schema, call->name, out)
-                                      : find_on_path(&search, build, call->name, out);
-    context->catalog.pins = pins;
-    arena_deinit(&scratch);
-    return status;
-}
+/* ---- indexes --------------------------------------------------------------------------------- */
 
-static bool are_called_by(const struct sql_build *build, const RoutineDescriptor *routine) {
+static bool are_called_by(struct sql_build *build, const RoutineDescriptor *routine) {
     struct sql_context *context = routine_context_of(build->objects);
     struct routine_entry *entry;
     struct sql_error ignored = {0};
@@ -133,12 +155,30 @@ static bool are_called_by(const struct sql_build *build, const RoutineDescriptor
         routine_acquire(context, routine, &entry, &ignored) != STATUS_OK)
         return false;
     routine_open_frame(&frame, entry, context, build->arena, &ignored);
-    struct search search = {context, &frame.scratch, &ignored, routine};
-    bool calls = pl_may_call_overload(&frame) && check_not_indexed(&search) != STATUS_NOT_FOUND &&
-                 pl_effects(&frame) == SQL_EFFECTS_INTERLEAVED;
+    bool needs_catalog = pl_effects(&frame) == SQL_EFFECTS_INTERLEAVED;
+    bool has_rival =
+        (needs_catalog || entry->function.may_overload) && pl_may_call_overload(&frame);
+    if (has_rival) build->only_for_role = context->identity.role;
     pl_frame_deinit(&frame);
     routine_release(entry);
-    return calls;
+    return has_rival && needs_catalog;
 }
 
-const struct sql_overload_ops routine_overloads = {find, are_called_by};
+/* ---- signatures ------------------------------------------------------------------------------ */
+
+static enum status find(const struct sql_build *build, const char *text,
+                        enum ast_routine_class class, const struct sql_table **out,
+                        struct sql_error *error) {
+    struct sql_context *context = sql_session_context(build->objects->context);
+    struct ddl ddl = {
+        .context = context, .catalog = &context->catalog, .arena = build->arena, .error = error};
+    struct ast_signature signature;
+    TRY(routine_parse_signature(build->arena, slice_of_string(text), class, &signature, error));
+    return routine_find(&ddl, &signature, false, out);
+}
+
+const struct sql_overload_ops routine_overloads = {.is_catalog_first = is_catalog_first,
+                                                   .list = list,
+                                                   .trust = trust,
+                                                   .are_called_by = are_called_by,
+                                                   .find = find};

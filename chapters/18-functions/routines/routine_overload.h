@@ -1,4 +1,4 @@
-/* routine_overload.h - finds the stored functions that compete with built-in ones for a call. */
+/* routine_overload.h - lists the stored functions of a name, and decides whose a call may use. */
 #ifndef CAIRN_ROUTINE_OVERLOAD_H
 #define CAIRN_ROUTINE_OVERLOAD_H
 
@@ -11,5 +11,7 @@ extern const struct sql_overload_ops routine_overloads;
  * but may suspend. */
 bool routine_may_be_overloaded(struct sql_context *context, struct arena *arena,
                                const struct ast_expr *expr);
+/* Does the search path put a schema before pg_catalog? Then any call may mean a stored function. */
+bool routine_path_hides_catalog(const struct sql_context *context);
 
 #endif

@@ -50,6 +50,9 @@ enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine, Rou
         !sql_is_among(slice_of_string(ddl->error->sqlstate), " 42883 42P01 "))
         return status;
     sql_error_clear(ddl->error);
+    if (feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_7))
+        TRY(sql_mark_unresolved(ddl->arena, &column.default_text, ddl->error));
+    arg->default_text = routine_text(ddl, column.default_text);
     return STATUS_OK;
 }
 

@@ -1,5 +1,6 @@
 /* routine_signature.c - binds and checks the parameters and the result that a statement declares,
  * and finds a routine by its signature. */
+#include "routine_overload.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
 #include "sql_domain.h"
@@ -261,23 +262,68 @@ static const char *title_of(struct ddl *ddl, const struct ast_relation *name,
                         name->schema ? "." : "", name->name, args);
 }
 
+/* *out is NULL if none matches. A routine hides those with the same inputs in later schemas. */
+static enum status pick(struct ddl *ddl, const struct ast_signature *signature,
+                        const RoutineDescriptor *written, struct sql_overloads all,
+                        const struct sql_table **out) {
+    const char *noun = sql_routine_noun(signature->class == AST_ONLY_PROCEDURE);
+    *out = NULL;
+    for (size_t i = 0; i < all.count; i++) {
+        const RoutineDescriptor *routine = all.items[i].descriptor->routines[0];
+        if (!matches(signature, written, routine)) continue;
+        bool is_exact = signature->has_args && routine_same_inputs(written, routine);
+        if (!is_exact && !ast_class_includes(signature->class, routine->procedure)) continue;
+        if (!*out) *out = all.items[i].descriptor;
+        if (routine_same_inputs((*out)->routines[0], routine)) continue;
+        (void)sql_error_set(ddl->error, SQLSTATE_AMBIGUOUS_FUNCTION, "%s name \"%s\" is not unique",
+                            noun, routine->name);
+        sql_error_hint(ddl->error, "Specify the argument list to select the %s unambiguously.",
+                       noun);
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
+}
+
+enum status routine_find_written(struct sql_context *context, struct arena *arena,
+                                 const struct ast_signature *signature,
+                                 const struct sql_table **out, struct sql_error *error) {
+    struct ddl ddl = {
+        .context = context, .catalog = &context->catalog, .arena = arena, .error = error};
+    struct ast_relation name = signature->name;
+    RoutineDescriptor written = ROUTINE_DESCRIPTOR__INIT;
+    struct sql_overloads all;
+    for (enum sql_overload_search how = SQL_SEARCH_EXPECTED; how <= SQL_SEARCH_FRESH; how++) {
+        TRY(routine_overloads.list(ddl_build(&ddl), name.schema, name.name, how, &all, error));
+        if (all.count == 0) continue;
+        if (name.schema && !signature->has_args) all.count = 1; /* a pinned text means slot 1 */
+        if (!written.args) TRY(bind_parameters(&ddl, signature, &written));
+        TRY(pick(&ddl, signature, &written, all, out));
+        if (*out) return STATUS_OK;
+    }
+    return STATUS_NOT_FOUND;
+}
+
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) {
     RoutineDescriptor written = ROUTINE_DESCRIPTOR__INIT;
     const char *noun = sql_routine_noun(signature->class == AST_ONLY_PROCEDURE);
-    struct ast_relation key = {signature->name.schema,
-                               sql_routine_key(ddl->arena, signature->name.name), 0};
-    enum status status = ddl_find(ddl, &key, out);
-    if (status != STATUS_NOT_FOUND) TRY(status);
-    bool exists = status == STATUS_OK && (*out)->kind == AST_FUNCTION;
-    if (!exists && may_lack) return STATUS_NOT_FOUND; /* the types may be gone too */
-    TRY(bind_parameters(ddl, signature, &written));
-    if (exists && matches(signature, &written, (*out)->routines[0])) {
-        if (ast_class_includes(signature->class, (*out)->routines[0]->procedure)) return STATUS_OK;
-        if (signature->has_args)
-            return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not a %s",
-                                 title_of(ddl, &signature->name, &written), noun);
+    struct sql_overloads all;
+    TRY(routine_overloads.list(ddl_build(ddl), signature->name.schema, signature->name.name,
+                               SQL_SEARCH_VALIDATED, &all, ddl->error));
+    if (all.count == 0 && may_lack) return STATUS_NOT_FOUND;
+    enum status status = bind_parameters(ddl, signature, &written);
+    if (status == STATUS_INVALID && may_lack &&
+        sql_is_among(slice_of_string(ddl->error->sqlstate), " 42704 3F000 ")) {
+        sql_error_clear(ddl->error); /* the type is gone, and this overload with it */
+        return STATUS_NOT_FOUND;
     }
+    TRY(status);
+    TRY(pick(ddl, signature, &written, all, out));
+    if (*out && ast_class_includes(signature->class, (*out)->routines[0]->procedure))
+        return STATUS_OK;
+    if (*out)
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not a %s",
+                             title_of(ddl, &signature->name, &written), noun);
     if (may_lack) return STATUS_NOT_FOUND;
     if (!signature->has_args)
         return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_FUNCTION,

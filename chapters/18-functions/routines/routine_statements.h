@@ -4,8 +4,8 @@
 #define CAIRN_ROUTINE_STATEMENTS_H
 
 #include "sql_ast_access.h"
+#include "sql_overload.h"
 #include "sql_plugin_api.h"
-#include "sql_routine.h"
 
 /* An argument or a result. */
 struct ast_argument {
@@ -67,6 +67,10 @@ struct ast_trigger {
 
 /* The plug-in's `parse`. */
 bool routine_parse_statement(struct parser *parser, struct ast_statement *statement);
+/* "f(integer)" or "f". */
+enum status routine_parse_signature(struct arena *arena, struct slice text,
+                                    enum ast_routine_class class, struct ast_signature *out,
+                                    struct sql_error *error) MUST_CHECK;
 
 extern const struct sql_statement_kind routine_do, routine_create, routine_alter, routine_drop,
     routine_call, routine_comment, trigger_create, trigger_rename, trigger_drop, trigger_comment,
@@ -95,9 +99,13 @@ bool routine_same_inputs(const RoutineDescriptor *a, const RoutineDescriptor *b)
 /* Fails if the callers of `old` could not use `routine`, which has the same inputs. */
 enum status routine_check_replacement(struct ddl *ddl, const RoutineDescriptor *old,
                                       const RoutineDescriptor *routine) MUST_CHECK;
-/* The routine's descriptor. 42809, 42883; with `may_lack`, NOT_FOUND and no error. */
+/* The routine's descriptor. 42725, 42809, 42883; with `may_lack`, NOT_FOUND and no error. */
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) MUST_CHECK;
+/* The same for 'f'::regproc and 'f(integer)'::regprocedure, with NOT_FOUND and no error. */
+enum status routine_find_written(struct sql_context *context, struct arena *arena,
+                                 const struct ast_signature *signature,
+                                 const struct sql_table **out, struct sql_error *error) MUST_CHECK;
 
 /* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From
  * feature level 4 on, they add the objects that it names to `uses`. The last takes the only query

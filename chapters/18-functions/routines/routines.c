@@ -3,6 +3,7 @@
 
 #include "routine_call.h"
 #include "routine_catalog.h"
+#include "routine_overload.h"
 #include "routine_statements.h"
 #include "trigger.h"
 
@@ -13,5 +14,6 @@ const struct sql_plugin routines_plugin = {.parse = routine_parse_statement,
                                            .repeat_statement = routine_repeat_statement,
                                            .end_statement = routine_end_statement,
                                            .triggers = &trigger_ops,
+                                           .overloads = &routine_overloads,
                                            .list_rows = routine_list_rows,
                                            .answer = routine_answer};
