@@ -104,8 +104,16 @@ static enum status run_heal(void *arg, const struct slice *words, struct error *
     return shell_acknowledge(STATUS_OK);
 }
 
-static enum status restart_and_warn(void *arg, const struct slice *words, struct error *error) {
+/* The leader may take a second to reconnect. If the other follower were killed before that, the
+ * leader would lose its majority and step down. */
+enum status cluster_restart(void *arg, const struct slice *words, struct error *error) {
     TRY(launcher_restart(arg, words, error));
+    cluster_settle(STATUS_SETTLE_NS);
+    return STATUS_OK;
+}
+
+static enum status restart_and_warn(void *arg, const struct slice *words, struct error *error) {
+    TRY(cluster_restart(arg, words, error));
     puts("warning: a restarted node has forgotten its vote and its log, which is unsafe");
     return STATUS_OK;
 }

@@ -10,6 +10,9 @@ extern const struct prompt_command cluster_commands[];
 unsigned cluster_find_leader(void);
 void cluster_after_line(enum status status);
 
+/* The command `restart`, which also waits until the nodes have caught up with their leaders. */
+enum status cluster_restart(void *arg, const struct slice *words, struct error *error);
+
 /* Prints a table for each group, after calling `print_heading` unless that is NULL. */
 void cluster_print_groups(void (*print_heading)(uint64_t group));
 /* Runs `isolate leader KEY VALUE` on the group that holds the key. If it fails, it has isolated no

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "agree.h"
+#include "cluster_commands.h"
 #include "env_uv.h"
-#include "launcher.h"
 #include "log_keys.h"
 #include "plain_replica.h"
 
@@ -107,7 +107,7 @@ static void server_flags(unsigned node, const char **flags) {
 }
 
 /* A restart is safe now, so it needs no warning. */
-static const struct prompt_command commands[] = {{"restart", 1, 2, launcher_restart, NULL}, {0}};
+static const struct prompt_command commands[] = {{"restart", 1, 2, cluster_restart, NULL}, {0}};
 
 const struct shell_layer one_group_layer = {
     .below = &raft_layer,

@@ -1,8 +1,8 @@
 /* wiring.c - the database after this chapter: three servers with a Raft log and an engine on
  * disk. */
+#include "cluster_commands.h"
 #include "group_process.h"
 #include "kv_prompt.h"
-#include "launcher.h"
 #include "log_keys.h"
 #include "replicated_kv.h"
 
@@ -14,7 +14,7 @@ static void server_flags(unsigned node, const char **flags) {
 }
 
 /* A restart is safe now, so it needs no warning. */
-static const struct prompt_command commands[] = {{"restart", 1, 2, launcher_restart, NULL}, {0}};
+static const struct prompt_command commands[] = {{"restart", 1, 2, cluster_restart, NULL}, {0}};
 
 static int serve(int argc, char **argv) { return group_process_serve(&replicated_kv, argc, argv); }
 
