@@ -16,6 +16,7 @@
 #include "cli_key.h"
 #include "cluster_time.h"
 #include "feed_statements.h"
+#include "lease_recovery.h"
 #include "mem.h"
 #include "notify.h"
 #include "partial_partition.h"
@@ -295,6 +296,7 @@ static void open_roster(struct cairn_node *node) {
     cluster_time_set_roster(node->time, node->roster);
     node->partial_partition = partial_partition_new(node->env, node->ranges, node->peers,
                                                     gossip_directory(node->gossip), node->roster);
+    node->lease_recovery = lease_recovery_new(node->env, node->ranges, node->roster);
     node->follower_routing = (struct follower_routing){.env = node->env,
                                                        .node_id = node->options.node_id,
                                                        .directory = gossip_directory(node->gossip),
@@ -547,6 +549,7 @@ static void end_network(struct cairn_node *node) {
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);
     node_vitals_stop(&node->vitals);
     partial_partition_free(node->partial_partition);
+    lease_recovery_free(node->lease_recovery);
     gossip_free(node->gossip);
     colocation_free(node->colocation);
     peers_free(node->peers);

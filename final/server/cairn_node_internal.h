@@ -107,6 +107,7 @@ struct cairn_node {
     struct cluster_time *time;
     struct commit_watch commit_watch;
     struct colocation *colocation; /* NULL also when leaders stay apart */
+    struct lease_recovery *lease_recovery;
     struct partial_partition *partial_partition;
     struct data_range_parts parts; /* of each range */
     struct ranges *ranges;

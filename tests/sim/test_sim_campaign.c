@@ -8,6 +8,7 @@
 #include "chaos.h"
 #include "harness.h"
 #include "mem.h"
+#include "message_cost.h"
 
 enum { SEEDS = 6, WORKERS = 6, FAULTS = 40, TRANSFERS_A_FAULT = 12 };
 
@@ -50,6 +51,7 @@ static uint64_t run(uint64_t seed) {
            ranges_count(cairn_node_ranges(sim_node(chaos.cluster.sim, 1))),
            (double)sim_now_ns(chaos.cluster.sim) / 1e9);
     campaign_print(campaign);
+    message_cost_expect_healthy(&chaos.cluster);
     uint64_t hash = sim_trace_hash(chaos.cluster.sim);
     campaign_free(campaign);
     sim_cluster_stop(&chaos.cluster);

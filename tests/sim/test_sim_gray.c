@@ -7,6 +7,7 @@
 #include "gray.h"
 #include "harness.h"
 #include "mem.h"
+#include "message_cost.h"
 
 enum { SEEDS = GRAY_FAULT_COUNT, WORKERS = 4, FAULTS = 10 };
 #define SLOW_SYNC_NS (700 * NS_PER_MS)
@@ -67,6 +68,7 @@ static void finish(struct chaos *chaos, struct campaign *campaign) {
         if (storage_of(chaos, node) == STORAGE_LAGGING) sim_run(chaos->cluster.sim, 10 * NS_PER_S);
         assert_int_equal(STORAGE_OK, storage_of(chaos, node));
     }
+    message_cost_expect_healthy(&chaos->cluster);
     campaign_free(campaign);
     sim_cluster_stop(&chaos->cluster);
 }
@@ -224,6 +226,21 @@ static void stall_among_slow_disks(uint64_t seed) {
 TEST("1", 0, a_hung_leader_gives_way_even_to_slow_followers) {
     TEST_LIMIT(600000);
     for_each_seed(1, stall_among_slow_disks);
+}
+
+/* The leader tries to give way, and its followers decline. */
+static void pause_all_disks(uint64_t seed) {
+    struct chaos chaos = {0};
+    struct campaign *campaign = start_loaded(&chaos, seed);
+    for (uint64_t node = 1; node <= NODES; node++)
+        gray_inject(&chaos, node, GRAY_STALLED_DISK);
+    campaign_run(campaign, prng_between(dice(&chaos), 700, 3000) * NS_PER_MS, true);
+    finish(&chaos, campaign);
+}
+
+TEST("1", 0, reads_are_as_cheap_as_before_after_a_shared_disk_has_paused) {
+    TEST_LIMIT(600000);
+    for_each_seed(2, pause_all_disks);
 }
 
 /* ---- links ---------------------------------------------------------------------------------- */

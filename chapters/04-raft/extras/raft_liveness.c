@@ -39,3 +39,9 @@ bool raft_keeps_up(const struct raft *raft, uint64_t node, uint64_t now_ns) {
     }
     return false;
 }
+
+bool raft_has_forfeited_lease(const struct raft *raft) {
+    return raft->role == RAFT_LEADER && raft->lease.given_up_term == raft->term;
+}
+
+uint64_t raft_election_timeout_ns(const struct raft *raft) { return raft->election_timeout_ns; }

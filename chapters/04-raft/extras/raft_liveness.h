@@ -17,4 +17,9 @@ void raft_note_progress(struct raft *raft);
  * stored more of it. One that answers heartbeats but takes no entries does not keep up. */
 bool raft_keeps_up(const struct raft *raft, uint64_t node, uint64_t now_ns);
 
+/* Whether this leader has sent TIMEOUT_NOW, and so has no lease for the rest of its term. */
+bool raft_has_forfeited_lease(const struct raft *raft);
+/* Including any extension. A transfer that is declined takes this long. */
+uint64_t raft_election_timeout_ns(const struct raft *raft);
+
 #endif
