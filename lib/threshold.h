@@ -25,6 +25,8 @@ enum threshold {
     THRESHOLD_ETCD_WINDOW_WRITES,   /* a write waits at the gateway */
     THRESHOLD_ETCD_FORWARD_BYTES,   /* a gateway has no memory for a request */
     THRESHOLD_WATCHER_BYTES,        /* a new watcher is refused */
+    THRESHOLD_WATCH_SMALL_BYTES,    /* a larger watch response finds the node's budget full */
+    THRESHOLD_WATCH_CATCH_UPS,      /* a stream waits for its turn to read the history */
     THRESHOLD_GRPC_WRITABLE_BYTES,  /* a call has too many unsent responses to be writable */
     THRESHOLD_GRPC_BUFFERED_BYTES,  /* the buffers of all gRPC connections are full */
     THRESHOLD_COUNT

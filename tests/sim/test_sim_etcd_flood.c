@@ -146,6 +146,29 @@ TEST("1", 0, a_burst_that_takes_most_of_the_timeout_is_not_refused) {
     sim_cluster_stop(&cluster);
 }
 
+/* The cluster sustains 100 puts a second. The other two nodes pause after the first second. */
+static void expect_service_after_pause(size_t per_s, size_t pause_s) {
+    size_t total = per_s * (pause_s + 6);
+    struct local_call **calls = mem_zalloc(total * sizeof(struct local_call *));
+    for (size_t i = 0; i < total; i++) {
+        for (uint64_t node = 1; i == per_s && node <= NODES; node++)
+            if (node != follower) sim_pause(cluster.sim, node, pause_s * NS_PER_S);
+        calls[i] = open_put(follower, 1);
+        sim_run(cluster.sim, NS_PER_S / per_s);
+    }
+    for (size_t i = 0; i < total; i++)
+        expect_success(calls[i]);
+    mem_free(calls);
+}
+
+TEST("1", 0, no_put_is_refused_because_of_one_pause) {
+    start(150, 32);
+    expect_service_after_pause(5, 4); /* all fit into the window */
+    expect_service_after_pause(30, 4);
+    expect_service_after_pause(80, 3); /* the backlog takes long to drain */
+    sim_cluster_stop(&cluster);
+}
+
 /* ---- lease renewals ------------------------------------------------------------------------- */
 
 static bool is_answered(void *call) {

@@ -62,8 +62,8 @@ static const struct {
                {.statement = "SELECT count(*), sum(amount), max(sweeps) - min(sweeps) FROM stock",
                 .rows = "30|0|0\n"}},
     [NOTE] = {6, {.statement = "INSERT INTO notes VALUES (0)"}},
-    /* A new note conflicts with every attempt, so it finishes only by lock escalation. With slow
-     * disks that takes seconds, and in a queue of these each client would give up in mid-run. */
+    /* A new note conflicts with every attempt, so it finishes only by lock escalation. A queue
+     * of these makes no progress: see known_limit_a_queue_of_slow_updates_outlasts_every_client. */
     [SLOW_EDIT] =
         {1,
          {.statement =
@@ -88,6 +88,8 @@ static void start_cluster(struct world *world, uint64_t seed) {
     struct sim_cluster *cluster = &world->chaos.cluster;
     chaos_prepare(&world->chaos, seed);
     small_thresholds_pick(&thresholds, cluster);
+    /* Only responses that count as small can overflow the buffers. */
+    if (seed % 2 == 1) thresholds.values[THRESHOLD_WATCH_SMALL_BYTES] = 0;
     small_thresholds_print(&thresholds);
     bool has_little_memory = prng_below(sim_prng(cluster->sim), 2) == 0;
     for (uint64_t node = 1; node <= NODES; node++) {

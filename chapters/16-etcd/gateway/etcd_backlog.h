@@ -10,6 +10,8 @@
  *  1. Refusals begin only after a write has taken over a third of the new one's timeout. Until then
  *     the throughput may only reflect how little was asked for.
  *  2. A write is admitted while the backlog is below min_bytes, so the measurements never stop.
+ *  3. A delay counts only if it repeats: each time is the shorter of the write's own and that of
+ *     one that had ended before it was sent. A pause delays all writes in flight, but no later one.
  *
  * Pure. */
 #ifndef CAIRN_ETCD_BACKLOG_H
@@ -25,17 +27,20 @@ struct etcd_backlog {
     uint64_t finished_bytes;      /* of all that the leader has answered */
     uint64_t overloaded_until_ns; /* extended by each refusal */
     struct etcd_write_sample {
-        uint64_t latency_ns;     /* since it was admitted */
-        uint64_t round_trip_ns;  /* since it was sent */
-        uint64_t finished_bytes; /* during latency_ns */
+        uint64_t latency_ns;    /* since it was admitted */
+        uint64_t round_trip_ns; /* since it was sent */
+        double bytes_per_ns;
         uint64_t expires_ns;
-    } last;
+    } last;                                           /* with the times of invariant 3 */
+    uint64_t last_latency_ns;                         /* as measured, of an answer or a failure */
+    uint64_t answer_latency_ns, answer_round_trip_ns; /* as measured, of the last answer */
 };
 
 struct etcd_backlog_entry {
     uint64_t size_bytes;
     uint64_t admitted_ns, sent_ns;
-    uint64_t finished_bytes; /* the backlog's, at admitted_ns */
+    uint64_t finished_bytes, finished_when_sent_bytes;  /* the backlog's, at those two times */
+    uint64_t earlier_latency_ns, earlier_round_trip_ns; /* for invariant 3 */
 };
 
 /* False: refuse the write. Otherwise it counts until etcd_backlog_remove. */
@@ -44,7 +49,7 @@ bool etcd_backlog_admit(struct etcd_backlog *backlog, struct etcd_backlog_entry 
 /* For a write that has had to wait: whether its reply would still come in time. */
 bool etcd_backlog_has_time(const struct etcd_backlog *backlog, uint64_t now_ns,
                            uint64_t deadline_ns);
-/* The write was sent at `sent_ns`, which the caller sets. It is now answered, or has failed. */
+/* A write that was sent is now answered, or has failed. */
 void etcd_backlog_measure(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write,
                           bool answered, uint64_t now_ns);
 /* A zero-filled entry is fine. */

@@ -5,7 +5,7 @@
  * run queue, and the next poll waits for the last of them. */
 #include <utlist.h>
 
-#include "etcd_watch.h"
+#include "etcd_flow_internal.h"
 #include "mem.h"
 
 #define SLICE_NS NS_PER_MS
@@ -145,7 +145,7 @@ static void serve_next_watcher(struct etcd_feed *feed) {
     if (group->event_count == 0) match_interval(&feed->fan_out, group);
     set_due(feed, group, group->event_count > 0 ? watcher->next : NULL);
     if (group->event_count == 0 || etcd_cursor_can_follow(&watcher->cursor, feed->revision)) return;
-    if (!etcd_flow_admits(feed, group->event_bytes) ||
+    if (!etcd_flow_claim(watcher->stream, group->event_bytes) ||
         !etcd_watcher_deliver(watcher, group->events, group->event_count, feed->revision))
         leave_behind(feed, watcher);
 }
@@ -239,6 +239,7 @@ struct etcd_feed *etcd_feed_new(struct etcd_server *server) {
     struct etcd_feed *feed = MEM_NEW(struct etcd_feed);
     feed->server = server;
     env_timer_init(&feed->next_poll, poll_leader, feed);
+    env_timer_init(&feed->flow.retry, etcd_flow_retry, feed);
     arena_init(&feed->fan_out.arena, 0);
     feed->fan_out.task = (struct run_item){.env = server->env,
                                            .callback = continue_fan_out,
@@ -251,6 +252,7 @@ void etcd_feed_free(struct etcd_feed *feed) {
     while (feed->streams != NULL)
         etcd_watch_finish(feed->streams, ETCD_STOPPED);
     env_timer_stop(&feed->next_poll);
+    env_timer_stop(&feed->flow.retry);
     run_queue_unpost(&feed->fan_out.task);
     arena_deinit(&feed->fan_out.arena);
     mem_free(feed);

@@ -6,7 +6,7 @@
  * status request describes a replica, and takes it as it is. */
 #include <utlist.h>
 
-#include "etcd_gateway.h"
+#include "etcd_flow_internal.h"
 #include "mem.h"
 #include "threshold.h"
 
@@ -137,7 +137,7 @@ static void send_write(struct etcd_forward *forward) {
     struct etcd_server *server = forward->server;
     server->writes.count++;
     server->writes.bytes += forward->payload.len;
-    forward->write.sent_ns = env_now_ns(server->env);
+    etcd_backlog_send(&server->writes.backlog, &forward->write, env_now_ns(server->env));
     ask_leader(forward, UINT64_MAX);
 }
 

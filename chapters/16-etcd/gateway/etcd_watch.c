@@ -6,6 +6,7 @@
 
 #include <utlist.h>
 
+#include "etcd_flow_internal.h"
 #include "mem.h"
 
 #define NOTIFY_INTERVAL_NS (5 * NS_PER_S)
@@ -159,7 +160,7 @@ static void free_stream(struct grpc_call *call) {
     while (stream->watchers != NULL)
         etcd_watcher_free(stream->watchers);
     feed->progress_owed -= stream->progress_owed;
-    feed->flow.unsent_bytes -= stream->flow.counted_bytes;
+    etcd_flow_leave(stream);
     DL_DELETE(feed->streams, stream);
     etcd_forward_abandon(stream->revision_read);
     env_timer_stop(&stream->step);

@@ -42,17 +42,24 @@ struct etcd_watcher {
 /* For etcd_watch_flow.c: of one stream, and of all. */
 struct etcd_stream_flow {
     size_t unsent_bytes;  /* as last seen */
-    size_t counted_bytes; /* the same, or 0 if the stream has stalled */
+    size_t page_bytes;    /* room that is set aside for its next page */
+    size_t counted_bytes; /* both together, but without the first if the stream has stalled */
+    size_t reserve_bytes; /* the part of them that is charged to its connection's allowance */
+    size_t wanted_bytes;  /* while it is blocked */
     uint64_t changed_ns;
-    enum { ETCD_SLOT_NONE, ETCD_SLOT_AWAITED, ETCD_SLOT_HELD } slot;
+    enum { ETCD_SLOT_NONE, ETCD_SLOT_AWAITED, ETCD_SLOT_HELD, ETCD_SLOT_BLOCKED } slot;
     struct etcd_stream_flow *prev, *next;
 };
 
 struct etcd_flow {
-    size_t unsent_bytes; /* the sum of counted_bytes */
+    size_t unsent_bytes;               /* the sum of counted_bytes */
+    size_t reserve_bytes;              /* likewise */
+    struct etcd_allowance *allowances; /* by connection; only those in use */
     uint64_t next_count_ns;
     size_t slots_held;
     struct etcd_stream_flow *waiting; /* for a slot */
+    struct etcd_stream_flow *blocked; /* until there is room for a page */
+    struct env_timer retry;
 };
 
 /* The page that the feed is delivering. */
@@ -132,7 +139,7 @@ void etcd_watcher_catch_up(struct etcd_watch_stream *stream);
 
 /* Updates the count of the stream's unsent bytes. */
 void etcd_flow_count(struct etcd_watch_stream *stream);
-/* Whether a response of this size may be sent now. If not, ask again after ETCD_FLOW_RETRY_NS. */
+/* Whether the node's budget admits a response of this size now. */
 bool etcd_flow_admits(struct etcd_feed *feed, size_t size_bytes);
 /* A stream needs a slot to read and hold a page. False: it is woken when it has one. */
 bool etcd_flow_acquire_slot(struct etcd_watch_stream *stream) MUST_CHECK;

@@ -1,5 +1,5 @@
 /* etcd_watcher.c - one watcher: its creation, its responses and how it catches up. */
-#include "etcd_watch.h"
+#include "etcd_flow_internal.h"
 #include "mem.h"
 #include "threshold.h"
 
@@ -221,16 +221,18 @@ static void read_own_page(struct etcd_watch_stream *stream) {
     etcd_forward_start(stream->catch_up, REQUEST_NO_DEADLINE, on_own_page, stream);
 }
 
+/* A page that has to wait is dropped and read again, so that its slot serves other streams. */
 void etcd_watcher_catch_up(struct etcd_watch_stream *stream) {
-    struct env *env = stream->server->env;
+    size_t size_bytes = stream->page.len, room_bytes = stream->flow.page_bytes;
     if (stream->lagging == NULL || stream->catch_up != NULL) return;
     if (!grpc_call_writable(stream->call)) {
         end_catch_up(stream);
-    } else if (stream->page.len == 0) {
+    } else if (size_bytes == 0) {
         if (etcd_flow_acquire_slot(stream)) read_own_page(stream);
-    } else if (etcd_flow_admits(stream->server->feed, stream->page.len)) {
+    } else if (size_bytes <= room_bytes || etcd_flow_claim(stream, size_bytes - room_bytes)) {
         deliver_own_page(stream);
     } else {
-        env_timer_start(env, &stream->step, env_deadline_ns(env, ETCD_FLOW_RETRY_NS));
+        end_catch_up(stream);
+        etcd_flow_await_room(stream, size_bytes);
     }
 }

@@ -210,8 +210,10 @@ static void on_open(struct grpc_call *outer) {
     outer->state = call;
     call->guard = guard;
     call->outer = outer;
-    call->inner = (struct grpc_call){
-        .ops = &ops, .service = guard->target, .deadline_ns = outer->deadline_ns};
+    call->inner = (struct grpc_call){.ops = &ops,
+                                     .service = guard->target,
+                                     .deadline_ns = outer->deadline_ns,
+                                     .socket = outer->socket};
     if (outer->method->request != &etcdserverpb__authenticate_request__descriptor)
         call->inner.method = &guard->target->methods[index];
     env_timer_init(&call->recheck, check_call, call);

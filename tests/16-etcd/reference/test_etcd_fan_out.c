@@ -34,15 +34,17 @@ static void open_streams(void) {
     }
 }
 
-static void put_large_value(void) {
+static void put_value(const char *key, size_t size_bytes) {
     Etcdserverpb__PutRequest request = ETCDSERVERPB__PUT_REQUEST__INIT;
-    request.key = rpc_bytes(SLICE_LITERAL("k"));
-    request.value = rpc_bytes(slice_of_string(etcd_repeat("v", VALUE_BYTES)));
+    request.key = rpc_bytes(slice_of_string(key));
+    request.value = rpc_bytes(slice_of_string(etcd_repeat("v", size_bytes)));
     struct local_call *call = local_call_open(&server->service, "KV/Put");
     local_call_send(call, &request);
     etcd_response(call);
     local_call_free(call);
 }
+
+static void put_large_value(void) { put_value("k", VALUE_BYTES); }
 
 /* Returns the number of streams from `first` on that had the first put's event. */
 static size_t read_events(size_t first) {
@@ -100,6 +102,59 @@ ETCD_TEST("1", 0, streams_that_end_while_they_wait_make_room_for_the_others) {
     etcd_wait_ms(200);
     assert_int_equal(WINDOW, read_events(STREAMS - WINDOW));
     assert_int_equal(0, server->feed->flow.slots_held);
+}
+
+/* Sockets are only compared, so any distinct addresses will do. */
+static void give_own_connection(struct local_call *call) { call->call.socket = (const void *)call; }
+
+/* The budget holds 150 responses, and a first allowance two. */
+static void expect_prompt_watchers_to_pass(size_t value_bytes) {
+    static struct thresholds thresholds = {.values[THRESHOLD_GRPC_BUFFERED_BYTES] =
+                                               UINT64_C(4) * 150 * VALUE_BYTES};
+    thresholds_install(server->env, &thresholds);
+    struct local_call *synced = etcd_start("Watch/Watch", "create_request{key:a}");
+    give_own_connection(synced);
+    put_large_value();
+    etcd_wait_ms(100);
+
+    put_value("a", value_bytes);
+    struct local_call *lagging =
+        etcd_start("Watch/Watch", "create_request{key:a start_revision:2}");
+    give_own_connection(lagging);
+    etcd_wait_ms(100);
+
+    assert_int_equal(2, synced->response_count);
+    assert_int_equal(2, lagging->response_count);
+    size_t served = read_events(0);
+    assert_in_range(served, 150, 150 + 150 / 2);
+    etcd_wait_ms(100);
+    assert_int_equal(STREAMS - served, read_events(0));
+    assert_int_equal(0, server->feed->flow.reserve_bytes);
+}
+
+ETCD_TEST("1", 0, a_slow_connection_does_not_delay_a_large_event_for_another) {
+    open_streams();
+    expect_prompt_watchers_to_pass(40000);
+}
+
+ETCD_TEST("1", 0, many_slow_connections_do_not_delay_an_event_that_is_smaller_than_theirs) {
+    open_streams();
+    for (size_t i = 0; i < STREAMS; i++)
+        give_own_connection(streams[i]);
+    expect_prompt_watchers_to_pass(17000);
+}
+
+ETCD_TEST("1", 0, a_stream_that_waits_for_room_reads_its_page_at_most_twice) {
+    open_streams();
+    uint64_t requests = server->requests->value;
+    put_large_value();
+    for (size_t i = 0; i < STREAMS; i++) {
+        etcd_wait_ms(20);
+        size_t reader = 0;
+        while (local_call_take(streams[reader]) == NULL)
+            assert_true(++reader < STREAMS);
+    }
+    assert_in_range(server->requests->value - requests, STREAMS - WINDOW, UINT64_C(2) * STREAMS);
 }
 
 static void cancel_next_streams(void *arg) {
