@@ -189,6 +189,64 @@ TEST("1", 0, row_locks_are_not_granted_just_before_their_timeout) {
     overload_with_updates(46);
 }
 
+/* ---- known limits --------------------------------------------------------------------------- */
+
+/* These tests assert a lack of progress that the runbook describes, and then its remedy. If one
+ * fails because the limit is gone, update the runbook. */
+
+static uint64_t successes_in_20_s(struct sql_traffic_options options, uint64_t per_s) {
+    struct sql_traffic *traffic = sql_traffic_new(&cluster, options);
+    arrivals_set_rate(&traffic->arrivals, per_s);
+    sim_run(cluster.sim, 20 * NS_PER_S);
+    uint64_t successes = arrivals_measure(&traffic->arrivals, 20 * NS_PER_S).succeeded;
+    printf("%" PRIu64 " of %" PRIu64 " succeed: %s\n", successes, 20 * per_s, options.statement);
+    arrivals_drain(&traffic->arrivals);
+    sql_traffic_free(traffic);
+    return successes;
+}
+
+/* The load of test_sim_thresholds, but open-loop. There, the slow disks of seed 211 made the update
+ * take seconds. In the queue, each client gives up before its update has finished. */
+TEST("1", 0, known_limit_a_queue_of_slow_updates_outlasts_every_client) {
+    TEST_LIMIT(600000);
+    prepare_cluster(211);
+    small_thresholds_force(&thresholds, 211, THRESHOLD_ESCALATION_FEW_ROWS);
+    small_thresholds_force(&thresholds, 211, THRESHOLD_ESCALATION_MANY_ROWS);
+    form_cluster();
+    execute("CREATE TABLE notes AS SELECT generate_series(1, 20) AS n");
+    struct sql_traffic *notes = sql_traffic_new(
+        &cluster, (struct sql_traffic_options){.statement = "INSERT INTO notes VALUES (0)"});
+    arrivals_set_rate(&notes->arrivals, 6);
+    struct sql_traffic_options update = {
+        .statement =
+            "UPDATE notes SET n = n + 1 WHERE n > 0 AND (SELECT pg_sleep(2.2)::text = '')"};
+
+    assert_in_range(successes_in_20_s(update, 1), 0, 1);
+    update.one_at_a_time = true;
+    assert_in_range(successes_in_20_s(update, 1), 3, 20);
+
+    sql_traffic_free(notes);
+    stop_cluster();
+}
+
+TEST("1", 0, known_limit_the_queue_of_a_hot_row_collapses_under_statement_timeout) {
+    TEST_LIMIT(600000);
+    prepare_cluster(1);
+    form_distant_cluster();
+    execute("CREATE TABLE hot (id int PRIMARY KEY, n int); INSERT INTO hot VALUES (1, 0)");
+    execute("CREATE ROLE app LOGIN; GRANT ALL ON hot TO app");
+    struct sql_traffic_options update = {
+        .statement = "UPDATE hot SET n = n + 1 WHERE id = 1 RETURNING pg_sleep(0.2)",
+        .role = "app"};
+
+    execute("ALTER ROLE app SET statement_timeout = '2s'");
+    assert_in_range(successes_in_20_s(update, 30), 0, 5);
+    execute("ALTER ROLE app SET lock_timeout = '1s'");
+    assert_in_range(successes_in_20_s(update, 30), 50, 100);
+
+    stop_cluster();
+}
+
 /* ---- a lease in a flood --------------------------------------------------------------------- */
 
 static bool has_response(void *arg) {
