@@ -89,7 +89,7 @@ static void start_cluster(struct world *world, uint64_t seed) {
     chaos_prepare(&world->chaos, seed);
     small_thresholds_pick(&thresholds, cluster);
     /* Only responses that count as small can overflow the buffers. */
-    if (seed % 2 == 1) thresholds.values[THRESHOLD_WATCH_SMALL_BYTES] = 0;
+    if (seed % 3 != 1) thresholds.values[THRESHOLD_WATCH_SMALL_BYTES] = 0;
     small_thresholds_print(&thresholds);
     bool has_little_memory = prng_below(sim_prng(cluster->sim), 2) == 0;
     for (uint64_t node = 1; node <= NODES; node++) {
