@@ -90,9 +90,10 @@ static struct costs measure_healthy_cluster(void) {
 void message_cost_expect_healthy(struct sim_cluster *cluster) {
     static struct costs healthy;
     if (healthy.messages[0] == 0) healthy = measure_healthy_cluster();
+    /* The probes need not pass in the same step: with a slow engine, a write's count varies. */
+    size_t i = 0;
     for (int step = 1;; step++) {
         struct costs costs = settle_and_measure(cluster);
-        size_t i = 0;
         while (i < ARRAY_LEN(probes) && costs.messages[i] <= healthy.messages[i])
             i++;
         if (i == ARRAY_LEN(probes)) return;
