@@ -60,7 +60,7 @@ def the_rows_of_each_call_count_against_memory_and_the_rest_is_refused():
                          f"(SELECT {name}(2) FROM generate_series(1, 150)) q"):
                 equal("300", session.query(f"SELECT count(*) FROM {rows}").value)
         session.run("; ".join([TABLE, *ROUTINES]))
-        for statement in ["SELECT all_rows()", "SELECT first_row()", "SELECT r FROM all_rows() r",
+        for statement in ["SELECT DISTINCT all_rows()", "SELECT (SELECT first_row())",
                           "CREATE FUNCTION f() RETURNS SETOF record LANGUAGE sql AS 'SELECT 1'",
                           "CREATE FUNCTION f(OUT r t) LANGUAGE sql AS 'TABLE t'",
                           "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'"]:

@@ -1,10 +1,14 @@
 /* sql_functions_record.c - internal functions that stand in for records.
  *
  * There are no composite types. The binder rewrites json_to_record and its relatives
- * (sql_binder_record.c) and rows in count (sql_binder_whole_row.c) as calls of these. */
+ * (sql_binder_record.c), rows in count (sql_binder_whole_row.c), and the fields and texts of rows
+ * (sql_binder_fields.c) as calls of these. */
+#include <ctype.h>
+
 #include "row_codec.h"
 #include "sql_array.h"
 #include "sql_json.h"
+#include "sql_record.h"
 #include "sql_registry.h"
 
 static struct slice plain_text(const struct json *value) {
@@ -70,12 +74,55 @@ SCALAR(record_key) {
     return sql_text_take(context, &key, status, out, error);
 }
 
+/* As PostgreSQL prints a field of a row: in quotes if it is empty or has special characters. */
+static void put_field(struct buf *out, struct slice text) {
+    bool quoted = text.len == 0;
+    for (size_t i = 0; i < text.len; i++)
+        quoted |= strchr("\"\\(),", text.data[i]) || isspace(text.data[i]);
+    if (quoted) buf_append_byte(out, '"');
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] == '"' || text.data[i] == '\\') buf_append_byte(out, text.data[i]);
+        buf_append_byte(out, text.data[i]);
+    }
+    if (quoted) buf_append_byte(out, '"');
+}
+
+enum status sql_record_text(struct sql_eval_context *context, const struct sql_datum *fields,
+                            uint32_t count, struct sql_datum *out, struct sql_error *error) {
+    struct buf text = BUF_INIT;
+    enum status status = STATUS_OK;
+    buf_append_byte(&text, '(');
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        struct sql_datum field = {.type = SQL_TEXT};
+        if (i > 0) buf_append_byte(&text, ',');
+        if (fields[i].is_null) continue;
+        struct sql_datum value = fields[i];
+        if (sql_type_is_array(value.type) && sql_type_has_names(value.type))
+            status = sql_cast_datum(context, &fields[i], SQL_TYPED(SQL_ARRAY(SQL_TEXT)),
+                                    SQL_CAST_EXPLICIT, &value, error);
+        if (status == STATUS_OK) status = sql_print_to_text(context, &value, &field, error);
+        if (status == STATUS_OK) put_field(&text, field.text);
+        if (status == STATUS_OK) status = sql_text_may_grow(context->arena, &text, error);
+    }
+    buf_append_byte(&text, ')');
+    *out = (struct sql_datum){.type = SQL_TEXT};
+    return sql_text_take(context, &text, status, out, error);
+}
+
+/* (present, fields...) */
+SCALAR(record_text) {
+    out->is_null = args[0].is_null;
+    return out->is_null ? STATUS_OK : sql_record_text(context, args + 1, arg_count - 1, out, error);
+}
+
 static const struct sql_function functions[] = {
     LEVEL_1_ROW("RECORD_FIELD", SQL_TEXT, (SQL_JSON, SQL_TEXT, SQL_ANY), .scalar = record_field,
                 .not_strict = true),
     LEVEL_1_ROW("RECORD_FIELD", SQL_TEXT, (SQL_JSONB, SQL_TEXT, SQL_ANY), .scalar = record_field,
                 .not_strict = true),
     LEVEL_1_ROW("RECORD_KEY", SQL_BYTEA, (SQL_ANY), .scalar = record_key, .not_strict = true,
+                .volatility = SQL_STABLE),
+    LEVEL_7_ROW("RECORD_TEXT", SQL_TEXT, (SQL_ANY), .scalar = record_text, .not_strict = true,
                 .volatility = SQL_STABLE),
 };
 

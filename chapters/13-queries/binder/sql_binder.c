@@ -36,6 +36,7 @@ enum status bind_kind(struct binder *binder, const struct ast_statement *stateme
     switch (statement->kind) {
     case AST_SELECT:
         TRY(bind_select(binder, statement->select, 0, &out->select));
+        TRY(bind_check_records(binder, out->select));
         return bind_regtype_results(binder, statement->select, out->select);
     case AST_INSERT:
         return bind_insert(binder, statement->insert, &out->insert);
@@ -64,6 +65,8 @@ enum status sql_bind(struct sql_build *build, const struct sql_catalog *catalog,
                             .nodes_left = BIND_NODES_MAX};
     *out = ARENA_NEW(build->arena, struct bound_statement);
     (*out)->build = build;
+    if (statement->kind == AST_SELECT && build->for_client)
+        binder.final_targets = statement->select->targets;
     TRY(bind_with(&binder, statement->with));
     TRY(bind_kind(&binder, statement, *out));
     (*out)->subqueries = binder.subqueries;

@@ -153,7 +153,8 @@ static enum status insert_values(struct binder *binder, const struct ast_insert 
                                  struct insert_map *map) {
     static const struct ast_exprs no_values = {0};
     struct bound_select *source = binder->block->select;
-    const struct ast_exprs *rows = insert->source != NULL ? insert->source->rows : &no_values;
+    const struct ast_exprs *rows =
+        insert->source != NULL ? bind_values_rows(binder, insert->source) : &no_values;
     size_t width = rows[0].count;
     source->row_count = insert->source != NULL ? insert->source->row_count : 1;
     for (size_t i = 0; i < source->row_count; i++) {

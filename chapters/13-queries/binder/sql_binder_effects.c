@@ -92,7 +92,8 @@ void bind_effects_of_write(struct binder *binder, const struct sql_table *table,
         const TriggerDescriptor *trigger = table->triggers[i];
         if (trigger->enabled[0] == 'D' || !(trigger->events & event)) continue;
         const RoutineDescriptor *routine = sql_table_routine(table, trigger->function_id);
-        enum sql_effects level = prove(binder, routine, table, trigger);
+        enum sql_effects level =
+            routine ? prove(binder, routine, table, trigger) : SQL_EFFECTS_NONE;
         binder->calls_volatile_routine |= level == SQL_EFFECTS_INTERLEAVED;
         /* An AFTER trigger runs when all rows are written, but its condition runs among them. */
         if (!trigger->before) level = SQL_EFFECTS_NONE;

@@ -445,6 +445,7 @@ static enum status bind_array(struct binder *binder, const struct ast_expr *expr
 static enum status bind_subscript(struct binder *binder, const struct ast_expr *expr,
                                   struct sql_expr **out) {
     struct ast_expr *const *items = expr->args.items;
+    if (expr->name && bind_may_name_row(binder, items[0])) return bind_field(binder, expr, out);
     struct sql_expr **args = ARENA_ARRAY(binder->arena, struct sql_expr *, expr->args.count);
     uint32_t count = 1;
     bool slice = false;
@@ -474,6 +475,8 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
     if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type)) {
         struct sql_typed element = {sql_type_element(type.type), type.typmod};
         TRY(bind_array(binder, expr->args.items[0], element, &arg));
+    } else if (type.type == SQL_TEXT || type.type == SQL_VARCHAR) {
+        TRY(bind_or_print(binder, expr->args.items[0], &arg, &(bool){false}));
     } else {
         TRY(bind_expr(binder, expr->args.items[0], &arg));
     }
@@ -520,7 +523,9 @@ static bool is_subquery(const struct ast_expr *expr) {
 
 static enum status bind_node(struct binder *binder, const struct ast_expr *expr,
                              struct sql_expr **out) {
-    expr = bind_record_comparison(binder, expr);
+    enum status status = bind_row_test(binder, expr, out);
+    if (status != STATUS_NOT_FOUND) return status;
+    if (expr->kind == AST_FIELD) return bind_field(binder, expr, out);
     if (expr->kind <= AST_DEFAULT) return bind_leaf(binder, expr, out);
     if (expr->kind == AST_CASE) return bind_case(binder, expr, out);
     if (expr->kind == AST_CAST) return bind_cast(binder, expr, out);
@@ -656,6 +661,10 @@ static int figure_name(const struct ast_expr *expr, const char **name) {
             return 2;
         }
         return figure_name(expr->args.items[0], name);
+    case AST_FIELD:
+    case AST_ROW:
+        *name = expr->name != NULL ? expr->name : "row";
+        return 2;
     case AST_COALESCE:
         *name = "coalesce";
         return 2;

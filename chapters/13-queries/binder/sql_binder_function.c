@@ -28,19 +28,31 @@ static enum status refuse_rows_below(struct binder *binder, const struct sql_exp
                             message);
 }
 
-static bool returns_record(const struct sql_expr *call) {
+bool bound_returns_record(const struct sql_expr *call) {
     if (!sql_expr_returns_rows(call)) return false;
     const RoutineDescriptor *routine = sql_expr_routine(call);
     return routine ? routine->result_oid == SQL_RECORD_OID : call->call.function->column_count > 1;
+}
+
+enum status bind_check_padding(struct binder *binder, int position) {
+    if (!binder->block->prints_set || binder->block->set_calls == 1) return STATUS_OK;
+    return sql_error_set_at(binder->error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                            "a set of rows beside another set-returning function is not supported");
 }
 
 enum status bind_check_rows(struct binder *binder, const struct sql_expr *call) {
     const struct block *block = binder->block;
     const char *clause = block->clause != NULL ? block->clause : block->no_rows;
     if (block->may_fan_out) clause = NULL;
-    if (returns_record(call) && clause != in_from)
+    if (bound_returns_record(call) && binder->nesting == block->row_nesting) {
+        const RoutineDescriptor *routine = sql_expr_routine(call);
+        if (routine && !routine->returns_set && !block->no_queries) return STATUS_OK;
+    } else if (bound_returns_record(call) && clause != in_from) {
         return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "functions that return several columns are supported in FROM only");
+                                "the row that a function returns is not supported here");
+    }
+    binder->block->set_calls += sql_expr_returns_rows(call);
+    TRY(bind_check_padding(binder, call->position));
     if (sql_expr_returns_rows(call) && clause != in_from)
         TRY(refuse_rows_below(binder, call,
                               "set-returning functions in arguments of others are not supported"));
@@ -100,6 +112,30 @@ static void mention_result(struct binder *binder, const struct ast_from *from,
                                            .name = from->alias ? NULL : routine->name});
 }
 
+void bind_polymorphic_column(struct binder *binder, struct sql_expr *call) {
+    if (!bound_returns_record(call) || call->call.function->columns->type != SQL_ANYELEMENT) return;
+    struct sql_function function = *call->call.function;
+    struct sql_rows_column *columns =
+        arena_dup(binder->arena, function.columns, function.column_count * sizeof(*columns));
+    columns[0].type = call->type;
+    function.columns = columns;
+    call->call.function = arena_dup(binder->arena, &function, sizeof function);
+}
+
+/* Two built-in functions have a form with several columns for FROM. */
+static enum status bind_from_call(struct binder *binder, const struct ast_expr *call,
+                                  struct sql_expr **out) {
+    const struct sql_objects *objects = binder->build->objects;
+    struct ast_expr called = *call;
+    bool expands = call->kind == AST_CALL && strcmp(call->name, "_pg_expandarray") == 0 &&
+                   objects && feature_enabled(objects->features, FEATURE_LEVEL_7);
+    if (call->kind == AST_CALL && strcmp(call->name, "aclexplode") == 0) called.name = "ACLEXPLODE";
+    if (expands) called.name = "PG_EXPANDARRAY";
+    TRY(bind_expr_in(binder, &called, in_from, out));
+    bind_polymorphic_column(binder, *out);
+    return STATUS_OK;
+}
+
 static enum status bind_calls(struct binder *binder, const struct ast_from *from,
                               struct bound_relation *relation) {
     struct bound_column *columns = NULL;
@@ -107,15 +143,9 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
     for (size_t i = 0; i < from->calls.count; i++) {
         const struct ast_expr *call = from->calls.items[i];
         struct sql_expr **bound = &relation->calls[relation->call_count++];
-        struct ast_expr called = *call;
-        if (call->kind == AST_CALL && strcmp(call->name, "aclexplode") == 0)
-            called.name = "ACLEXPLODE"; /* the form with four columns */
-        TRY(bind_expr_in(binder, &called, in_from, bound));
+        TRY(bind_from_call(binder, call, bound));
         TRY(refuse_rows_below(binder, *bound,
                               "set-returning functions must appear at top level of FROM"));
-        if (call->kind == AST_CAST && sql_expr_routine(*bound) && returns_record(*bound))
-            return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                    "casting a function's row is not supported");
         TRY(sql_build_output(binder->build, *bound, bound, binder->error));
         mention_result(binder, from, sql_expr_routine(*bound));
         bool alias = from->alias != NULL && from->calls.count == 1;
@@ -183,6 +213,6 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     block->select->visible_count = block->select->output_count;
     if (status == STATUS_OK) *out = bound_subquery_relation(binder, block->select, name);
     out->scalar =
-        relation.column_count == 1 && !record.fields && !returns_record(relation.calls[0]);
+        relation.column_count == 1 && !record.fields && !bound_returns_record(relation.calls[0]);
     return status;
 }

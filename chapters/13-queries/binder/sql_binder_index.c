@@ -362,13 +362,18 @@ static enum status refuse_for_method(struct binder *binder, const struct sql_ind
                          sql_index_methods[index->method].name, what);
 }
 
+/* USING gist builds an inverted index, which answers the same searches of a tsvector. */
+static bool is_gist(const struct ast_create_index *create) {
+    return create->method && strcmp(create->method, "gist") == 0;
+}
+
 static enum status bind_method(struct binder *binder, const struct ast_create_index *create,
                                struct sql_index *index) {
-    const char *name = create->method;
+    const char *name = is_gist(create) ? "gin" : create->method;
     while (index->method < SQL_INDEX_METHODS &&
            strcmp(name, sql_index_methods[index->method].name) != 0)
         index->method++;
-    if (strcmp(name, "gist") == 0 || strcmp(name, "spgist") == 0)
+    if (strcmp(name, "spgist") == 0)
         return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "access method \"%s\" is not supported", name);
     if (index->method == SQL_INDEX_METHODS)
@@ -522,6 +527,9 @@ static enum status bind_index(struct binder *binder, const struct ast_create_ind
     }
     for (size_t i = 0; i < create->column_count; i++) {
         TRY(bind_index_column(binder, table, &create->columns[i], &columns[i]));
+        if (is_gist(create) && columns[i].type.type != SQL_TSVECTOR)
+            return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "access method \"gist\" is not supported, except on a tsvector");
         TRY(finish_column(binder, table, index->method, &columns[i]));
     }
     index->columns = columns;

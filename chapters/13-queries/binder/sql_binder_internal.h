@@ -45,6 +45,9 @@ struct block {
     struct ast_window *windows; /* of the clause WINDOW */
     size_t window_count;
     const struct sql_table *target; /* of an INSERT: not in scope, but known to hints */
+    uint32_t row_nesting; /* the binder's `nesting` at which a call may return a row; 0: none */
+    uint32_t set_calls;   /* of set-returning functions */
+    bool prints_set;      /* the rows of one of them become texts */
 };
 
 /* Of lists whose members are each compared with those before them. */
@@ -91,7 +94,8 @@ struct binder {
     uint32_t write_count;
     const struct ast_expr *json_arg;    /* the last argument of a JSON function that was begun */
     const struct ast_expr *json_target; /* the select list of a subquery that is such an argument */
-    bool writing;                       /* one of them is being bound */
+    const struct ast_target *final_targets; /* the select list that the client receives, or NULL */
+    bool writing;                           /* one of them is being bound */
 };
 
 /* 54001 if `count` of `what` are more than BIND_LIST_MAX; 53200 if they have not fitted. */
@@ -143,6 +147,9 @@ enum status bind_whole_row(struct binder *binder, const struct ast_expr *name,
 /* sql_binder_whole_row.c: the object for relation `number` of this block, which `star` names. */
 enum status bind_row_as_json(struct binder *binder, const struct ast_expr *star, uint32_t number,
                              struct sql_expr **out) MUST_CHECK;
+/* Calls an internal function with more arguments than a call can be written with. */
+enum status bind_variadic_call(struct binder *binder, const char *name, struct sql_expr **args,
+                               size_t count, int position, struct sql_expr **out) MUST_CHECK;
 /* As bind_args, but JSON functions take whole rows too. *name: the function to call. */
 enum status bind_call_args(struct binder *binder, const struct ast_expr *call,
                            struct sql_expr ***out, const char **name) MUST_CHECK;
@@ -236,10 +243,12 @@ enum status bind_qualify_uuid_calls(struct arena *arena, const struct sql_table 
 /* A column, a parameter or a variable. */
 enum status bind_name(struct binder *binder, const struct ast_expr *name,
                       struct sql_expr **out) MUST_CHECK;
+/* The last argument of a stored function's call. */
+struct sql_expr *bind_definition_argument(struct binder *binder, const RoutineDescriptor *routine);
 /* The fields of the record variable `r` or `r.*`, as an AST_ROW. NULL if it is something else. */
 struct ast_expr *bind_variable_fields(struct binder *binder, const struct ast_expr *name);
-/* `expr`, or if it compares record variables, a copy that compares their fields. */
-const struct ast_expr *bind_record_comparison(struct binder *binder, const struct ast_expr *expr);
+/* Is it a star, or the name of a record or relation that no column or variable hides? */
+bool bind_may_name_row(struct binder *binder, const struct ast_expr *name);
 /* As bind_whole_row, for a record variable too. */
 enum status bind_record_as_json(struct binder *binder, const struct ast_expr *name,
                                 struct sql_expr **out) MUST_CHECK;
@@ -489,6 +498,45 @@ void bind_effects_of_select(struct binder *binder, const struct bound_select *se
                             uint32_t nextval_calls);
 /* Records that whoever reads `query` may stop before its last row. */
 void bind_effects_of_partial_read(struct binder *binder, const struct bound_select *query);
+
+/* ---- rows as lists of fields (sql_binder_fields.c) ------------------------------------------- */
+
+struct row_fields {
+    struct sql_expr *present; /* evaluates to NULL if the whole row is NULL */
+    struct sql_expr **values;
+    const char **names;
+    uint32_t count;
+};
+/* A constructor, a record variable or a relation's row. NOT_FOUND, with no error, for anything
+ * else. `flattens`: a row in a constructor counts as its fields, as `t.*` always does. */
+enum status bind_row_fields(struct binder *binder, const struct ast_expr *row, bool flattens,
+                            struct row_fields *out) MUST_CHECK;
+/* (row).name; and (row).* as outputs. */
+enum status bind_field(struct binder *binder, const struct ast_expr *field,
+                       struct sql_expr **out) MUST_CHECK;
+enum status bind_all_fields(struct binder *binder, const struct ast_expr *star) MUST_CHECK;
+/* As bind_expr, but a row becomes its text, and then *is_row is set. */
+enum status bind_or_print(struct binder *binder, const struct ast_expr *expr, struct sql_expr **out,
+                          bool *is_row) MUST_CHECK;
+/* 0A000 if the query would sort or group the text of a row in place of the row. */
+enum status bind_check_records(struct binder *binder, const struct bound_select *select) MUST_CHECK;
+/* The rows of VALUES, with the fields of record variables in place of `r.*`. */
+const struct ast_exprs *bind_values_rows(struct binder *binder, const struct ast_select *values);
+/* sql_binder_row.c: IS NULL and IS DISTINCT FROM of rows, and = and <> of whole rows. NOT_FOUND,
+ * with no error, for anything else. */
+enum status bind_row_test(struct binder *binder, const struct ast_expr *expr,
+                          struct sql_expr **out) MUST_CHECK;
+/* sql_binder_function.c: does the node call a function whose result is a row, or a set of rows? */
+bool bound_returns_record(const struct sql_expr *call);
+/* 0A000 if a set of printed rows could be padded, which would look like rows of NULLs. */
+enum status bind_check_padding(struct binder *binder, int position) MUST_CHECK;
+/* Gives a first column that is declared as anyelement the call's type. Other nodes stay as they
+ * are. */
+void bind_polymorphic_column(struct binder *binder, struct sql_expr *call);
+/* sql_binder_subquery.c: (SELECT value). `call` is the part of it whose arguments belong to the
+ * current block. */
+struct sql_expr *bind_call_as_subquery(struct binder *binder, struct sql_expr *value,
+                                       struct sql_expr *call);
 
 /* ---- JSON to records (sql_binder_record.c) --------------------------------------------------- */
 

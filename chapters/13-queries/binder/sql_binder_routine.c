@@ -115,7 +115,7 @@ static enum status add_enums(struct binder *binder, RoutineDescriptor *routine) 
     return STATUS_OK;
 }
 
-static struct sql_expr *definition_of(struct binder *binder, const RoutineDescriptor *routine) {
+struct sql_expr *bind_definition_argument(struct binder *binder, const RoutineDescriptor *routine) {
     uint8_t *bytes = arena_alloc(binder->arena, routine_descriptor__get_packed_size(routine));
     struct slice packed = slice_of(bytes, routine_descriptor__pack(routine, bytes));
     return sql_build_const(binder->build, sql_datum_text(SQL_BYTEA, packed), 0);
@@ -178,7 +178,7 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
         definition.self_contained = false; /* so the call equals no expression of an index */
         stored->refuses_index = call->slot == 0;
     }
-    (*out)->args[count] = definition_of(binder, &definition);
+    (*out)->args[count] = bind_definition_argument(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
         (*out)->args[i] = inputs[i];
         if (!inputs[i]) TRY(bind_default_argument(binder, routine, i, &(*out)->args[i]));
@@ -284,25 +284,15 @@ struct ast_expr *bind_variable_fields(struct binder *binder, const struct ast_ex
     return row;
 }
 
-const struct ast_expr *bind_record_comparison(struct binder *binder, const struct ast_expr *expr) {
-    bool distinct = expr->kind == AST_DISTINCT_FROM;
-    const struct ast_expr *rows[2] = {0};
-    if (!variables_of(binder) || (!distinct && expr->kind != AST_IS_NULL)) return expr;
-    for (size_t i = 0; i < expr->args.count; i++) {
-        const struct ast_expr *arg = expr->args.items[i];
-        rows[i] = arg->kind == AST_ROW ? arg : bind_variable_fields(binder, arg);
-        if (!rows[i] || rows[i]->args.count != rows[0]->args.count) return expr;
-    }
-    size_t count = rows[0] ? rows[0]->args.count : 0;
-    if (count == 0) return expr;
-    struct ast_expr all = {.kind = distinct && !expr->negated ? AST_OR : AST_AND};
-    struct ast_expr *tests = new_node(binder, all, count);
-    for (size_t f = 0; f < count; f++) {
-        tests->args.items[f] = new_node(binder, *expr, expr->args.count);
-        for (size_t i = 0; i < expr->args.count; i++)
-            tests->args.items[f]->args.items[i] = rows[i]->args.items[f];
-    }
-    return count == 1 ? tests->args.items[0] : tests;
+bool bind_may_name_row(struct binder *binder, const struct ast_expr *name) {
+    struct sql_variables *variables = variables_of(binder);
+    struct sql_expr *ignored;
+    if (name->kind == AST_STAR) return true;
+    if (name->kind != AST_COLUMN || name->table) return false;
+    if (!is_in_scope(binder, name->name, NULL)) return bind_variable_fields(binder, name) != NULL;
+    if (is_in_scope(binder, NULL, name->name)) return false;
+    return !variables || variables->bind(variables, binder->build, name, &ignored,
+                                         &(struct sql_error){0}) == STATUS_NOT_FOUND;
 }
 
 enum status bind_record_as_json(struct binder *binder, const struct ast_expr *name,

@@ -12,7 +12,11 @@
  *
  *   CASE WHEN a = c THEN b < d ELSE a < c END
  *
- * in which the evaluator computes a and c once. */
+ * in which the evaluator computes a and c once.
+ *
+ * Those rules are for two constructors. If either side is a whole row or a record, NULL fields are
+ * equal (PostgreSQL 9.24.6). */
+#include "feature_level.h"
 #include "sql_binder_internal.h"
 
 /* Two rows of bound values. */
@@ -40,11 +44,15 @@ bool is_row_comparison(const struct ast_expr *expr) {
     return true;
 }
 
-static enum status check_width(struct binder *binder, const struct ast_expr *left,
-                               const struct ast_expr *right, int position) {
-    if (left->args.count == right->args.count) return STATUS_OK;
+static enum status check_width(struct binder *binder, size_t left, size_t right, int position) {
+    if (left == right) return STATUS_OK;
     return sql_error_set_at(binder->error, position, SQLSTATE_SYNTAX_ERROR,
                             "unequal number of entries in row expressions");
+}
+
+static enum status require_level(struct binder *binder, const struct ast_expr *test) {
+    return sql_build_require_level(binder->build, FEATURE_LEVEL_7, "this test of a row",
+                                   test->position, binder->error);
 }
 
 static enum status compare(struct binder *binder, const struct row_pair *pair, uint32_t i,
@@ -110,14 +118,19 @@ static enum status compare_rows(struct binder *binder, const struct row_pair *pa
 
 static enum status bind_binary(struct binder *binder, const struct ast_expr *expr,
                                struct sql_expr **out) {
-    const struct ast_expr *left = expr->args.items[0];
-    const struct ast_expr *right = expr->args.items[1];
-    struct row_pair pair = {.count = (uint32_t)left->args.count, .position = expr->position};
+    struct row_fields left, right;
     uint32_t fickle_calls = binder->fickle_calls;
-    TRY(check_width(binder, left, right, expr->position));
-    TRY(bind_args(binder, left, &pair.left));
-    TRY(bind_args(binder, right, &pair.right));
-    pair.is_volatile = binder->fickle_calls > fickle_calls;
+    TRY(bind_row_fields(binder, expr->args.items[0], false, &left));
+    TRY(bind_row_fields(binder, expr->args.items[1], false, &right));
+    TRY(check_width(binder, left.count, right.count, expr->position));
+    if (left.count == 0)
+        return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "cannot compare rows of zero length");
+    if (left.count != expr->args.items[0]->args.count ||
+        right.count != expr->args.items[1]->args.count)
+        TRY(require_level(binder, expr));
+    struct row_pair pair = {left.values, right.values, left.count, expr->position,
+                            binder->fickle_calls > fickle_calls};
     return compare_rows(binder, &pair, expr->op, out);
 }
 
@@ -150,7 +163,7 @@ static enum status bind_in(struct binder *binder, const struct ast_expr *expr,
     TRY(bind_args(binder, value, &pair.left));
     for (uint32_t i = 0; i < rows; i++) {
         const struct ast_expr *row = expr->args.items[i + 1];
-        TRY(check_width(binder, value, row, expr->position));
+        TRY(check_width(binder, width, row->args.count, expr->position));
         TRY(bind_args(binder, row, &pair.right));
         TRY(compare_each(binder, &pair, "=", true, &equal[i]));
         for (uint32_t j = 0; j < width; j++)
@@ -176,4 +189,68 @@ static enum status bind_in(struct binder *binder, const struct ast_expr *expr,
 enum status bind_row_comparison(struct binder *binder, const struct ast_expr *expr,
                                 struct sql_expr **out) {
     return expr->kind == AST_IN ? bind_in(binder, expr, out) : bind_binary(binder, expr, out);
+}
+
+/* ---- tests in which NULL is a value like any other ------------------------------------------- */
+
+static enum status all_of(struct binder *binder, struct sql_expr **tests, uint32_t count,
+                          struct sql_expr **out) {
+    if (count > 1) return sql_build_and(binder->build, tests, count, 0, out, binder->error);
+    *out = count == 1 ? tests[0] : sql_build_const(binder->build, sql_datum_bool(true), 0);
+    return STATUS_OK;
+}
+
+static enum status test_null(struct binder *binder, bool negated, struct sql_expr **value) {
+    return sql_build_test(binder->build, SQL_EXPR_IS_NULL, negated, false, *value,
+                          (*value)->position, value, binder->error);
+}
+
+/* A NULL row is distinct from a row of NULLs, and makes = and <> NULL. */
+static enum status compare_records(struct binder *binder, const struct ast_expr *expr,
+                                   const struct row_fields *rows, struct sql_expr **out) {
+    struct sql_build *build = binder->build;
+    struct sql_error *error = binder->error;
+    uint32_t count = rows[0].count;
+    int at = expr->position;
+    struct sql_expr **same = ARENA_ARRAY(binder->arena, struct sql_expr *, count + 1);
+    struct sql_expr *present[] = {rows[0].present, rows[1].present}, *both;
+    TRY(check_width(binder, count, rows[1].count, at));
+    TRY(test_null(binder, true, &present[0]));
+    TRY(test_null(binder, true, &present[1]));
+    for (uint32_t i = 0; i < count; i++)
+        TRY(sql_build_distinct(build, rows[0].values[i], rows[1].values[i], true, at, &same[i],
+                               error));
+    if (expr->kind == AST_DISTINCT_FROM) {
+        TRY(sql_build_distinct(build, present[0], present[1], true, at, &same[count], error));
+        TRY(all_of(binder, same, count + 1, out));
+        return expr->negated ? STATUS_OK : sql_build_not(build, *out, at, out, error);
+    }
+    struct sql_expr *result;
+    TRY(all_of(binder, present, 2, &both));
+    TRY(all_of(binder, same, count, &result));
+    if (strcmp(expr->op, "<>") == 0) TRY(sql_build_not(build, result, at, &result, error));
+    return sql_build_case(build, NULL, &both, &result, 1, NULL, at, out, error);
+}
+
+enum status bind_row_test(struct binder *binder, const struct ast_expr *expr,
+                          struct sql_expr **out) {
+    bool is_equality =
+        expr->kind == AST_BINARY && (strcmp(expr->op, "=") == 0 || strcmp(expr->op, "<>") == 0);
+    if (!is_equality && expr->kind != AST_IS_NULL && expr->kind != AST_DISTINCT_FROM)
+        return STATUS_NOT_FOUND;
+    for (size_t i = 0; i < expr->args.count; i++) {
+        const struct ast_expr *arg = expr->args.items[i];
+        if (arg->kind != AST_ROW && !bind_may_name_row(binder, arg)) return STATUS_NOT_FOUND;
+    }
+    if (is_row_comparison(expr)) return STATUS_NOT_FOUND;
+    struct row_fields rows[2] = {0};
+    for (size_t i = 0; i < expr->args.count; i++)
+        TRY(bind_row_fields(binder, expr->args.items[i], expr->kind == AST_DISTINCT_FROM,
+                            &rows[i]));
+    /* Release 0.8 has the other two tests in functions and triggers. */
+    if (is_equality || !binder->build->variables) TRY(require_level(binder, expr));
+    if (expr->kind != AST_IS_NULL) return compare_records(binder, expr, rows, out);
+    for (uint32_t i = 0; i < rows[0].count; i++)
+        TRY(test_null(binder, expr->negated, &rows[0].values[i]));
+    return all_of(binder, rows[0].values, rows[0].count, out);
 }

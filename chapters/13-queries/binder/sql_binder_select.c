@@ -284,14 +284,22 @@ enum status bind_targets(struct binder *binder, const struct ast_target *targets
             TRY(bind_star(binder, target->value));
             continue;
         }
+        if (target->value->kind == AST_FIELD && target->value->star) {
+            TRY(bind_all_fields(binder, target->value));
+            continue;
+        }
         struct sql_expr *expr = NULL;
-        TRY(bind_select_item(binder, target->value, &expr));
+        bool is_record = false;
+        TRY(targets == binder->final_targets
+                ? bind_or_print(binder, target->value, &expr, &is_record)
+                : bind_select_item(binder, target->value, &expr));
         const char *name = target->name != NULL ? target->name : bind_output_name(target->value);
         if (!target->name)
             sql_build_mention(
                 binder->build,
                 (struct sql_mention){SQL_MENTION_OUTPUT, target->alias_position, .name = name});
         struct bound_output *output = bind_add_output(binder, expr, name);
+        output->column.is_record = is_record;
         /* A cast of numeric(6,2) to numeric needs no node, but the result has no modifier. */
         if (target->value->kind == AST_CAST) {
             struct sql_typed written;
@@ -368,11 +376,12 @@ static enum status settle_values_column(struct binder *binder, struct bound_sele
 /* The rows alone: outputs have no expressions, the rows have. */
 static enum status bind_rows(struct binder *binder, const struct ast_select *select) {
     struct bound_select *values = binder->block->select;
-    size_t width = select->rows[0].count;
+    const struct ast_exprs *rows = bind_values_rows(binder, select);
+    size_t width = rows[0].count;
     values->row_count = select->row_count;
     values->rows = ARENA_ARRAY(binder->arena, struct sql_expr **, select->row_count);
     for (size_t i = 0; i < select->row_count; i++) {
-        const struct ast_exprs *row = &select->rows[i];
+        const struct ast_exprs *row = &rows[i];
         if (row->count != width) {
             return sql_error_set_at(binder->error, row->items[0]->position, SQLSTATE_SYNTAX_ERROR,
                                     "VALUES lists must all be the same length");

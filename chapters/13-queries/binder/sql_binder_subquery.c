@@ -83,17 +83,38 @@ static enum status bind_plain(struct binder *binder, const struct ast_expr *expr
     return STATUS_OK;
 }
 
+static struct sql_expr *select_value(struct binder *binder, struct block *block,
+                                     struct sql_expr *value) {
+    struct block *around = binder->block;
+    binder->block = block;
+    struct sql_typed type = bind_add_output(binder, value, "?column?")->column.type;
+    binder->block = around;
+    block->select->visible_count = 1;
+    return ask(binder, SQL_SUBQUERY_VALUE, block->select, type, value->position);
+}
+
 struct sql_expr *bind_once(struct binder *binder, struct sql_expr *value) {
     if (!sql_expr_is_volatile(value) || bound_find(value, SQL_EXPR_OUTER) ||
         bound_find(value, SQL_EXPR_COLUMN))
         return value;
-    struct block *around = binder->block;
     struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
-    binder->block = &block;
-    struct sql_typed type = bind_add_output(binder, value, "?column?")->column.type;
-    binder->block = around;
-    block.select->visible_count = 1;
-    return ask(binder, SQL_SUBQUERY_VALUE, block.select, type, value->position);
+    return select_value(binder, &block, value);
+}
+
+struct sql_expr *bind_call_as_subquery(struct binder *binder, struct sql_expr *value,
+                                       struct sql_expr *call) {
+    struct bound_select *select = ARENA_NEW(binder->arena, struct bound_select);
+    struct block block = {.select = select};
+    for (uint32_t i = 0; i < call->arg_count; i++)
+        call->args[i] = bind_outer(binder, &block, call->args[i]);
+    select->fickle = call->call.function->volatility == SQL_VOLATILE;
+    if (select->fickle && select->outer_count == 0) { /* uncorrelated, it would run only once */
+        struct bound_outer unused = {sql_build_const(binder->build, sql_datum_bool(true), 0),
+                                     binder->outer_count++};
+        BIND_APPEND(binder, select->outer, select->outer_count, unused);
+        select->correlated = true;
+    }
+    return select_value(binder, &block, value);
 }
 
 enum status bind_row_query(struct binder *binder, const struct ast_expr *expr, uint32_t width,

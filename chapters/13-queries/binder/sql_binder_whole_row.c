@@ -34,9 +34,8 @@ static uint32_t presence_column(struct binder *binder, struct bound_relation *re
     return relation->column_count++;
 }
 
-/* It may have more arguments than a call can be written with. */
-static enum status build_row_call(struct binder *binder, const char *name, struct sql_expr **args,
-                                  size_t count, int position, struct sql_expr **out) {
+enum status bind_variadic_call(struct binder *binder, const char *name, struct sql_expr **args,
+                               size_t count, int position, struct sql_expr **out) {
     TRY(sql_build_function(binder->build, slice_of_string(name), args, 1,
                            (struct sql_call_options){0}, position, out, binder->error));
     (*out)->args = args;
@@ -62,7 +61,7 @@ enum status bind_row_as_json(struct binder *binder, const struct ast_expr *star,
         args[1 + 2 * i] = sql_build_const(binder->build, name, position);
         args[2 + 2 * i] = scope_column_expr(binder, &columns[i], position);
     }
-    return build_row_call(binder, "ROW", args, 1 + 2 * count, position, out);
+    return bind_variadic_call(binder, "ROW", args, 1 + 2 * count, position, out);
 }
 
 /* NULL: it takes no rows. array_agg does if its result becomes JSON at once. DISTINCT would have to
@@ -96,7 +95,7 @@ static enum status bind_counted_row(struct binder *binder, const struct ast_expr
         for (uint32_t i = 2; i < (*out)->arg_count && call->distinct; i += 2)
             fields[count++] = fields[i];
     }
-    return build_row_call(binder, "RECORD_KEY", fields, count, row->position, out);
+    return bind_variadic_call(binder, "RECORD_KEY", fields, count, row->position, out);
 }
 
 enum status bind_select_item(struct binder *binder, const struct ast_expr *value,
@@ -135,7 +134,7 @@ static enum status bind_constructor(struct binder *binder, const struct ast_expr
         TRY(bind_json_argument(binder, field, &value, &is_row));
         TRY(sql_build_output(build, value, &args[2 + 2 * i], binder->error));
     }
-    return build_row_call(binder, "ROW", args, 1 + 2 * row->args.count, row->position, out);
+    return bind_variadic_call(binder, "ROW", args, 1 + 2 * row->args.count, row->position, out);
 }
 
 /* *is_row: it is a row constructor, a whole row, or a subquery that returns a whole row:

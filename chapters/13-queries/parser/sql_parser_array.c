@@ -75,16 +75,32 @@ static struct ast_expr *grant_field(struct parser *parser, struct ast_expr *valu
     return cast;
 }
 
-/* (OLD).a is OLD.a. There are no other composite values but one kind: what
- * information_schema._pg_expandarray returns, by which JDBC asks for the columns of keys, is an
+/* `name` NULL: all fields. */
+static struct ast_expr *row_field(struct parser *parser, struct ast_expr *row, const char *name,
+                                  int position) {
+    struct ast_expr *node = parser_unary(parser, AST_FIELD, position, row);
+    if (parser_failed(parser)) return NULL;
+    node->name = name;
+    node->star = name == NULL;
+    node->syntax_level = FEATURE_LEVEL_7;
+    return node;
+}
+
+static bool may_call_row_function(const struct ast_expr *value) {
+    return value->kind == AST_CALL && strcmp(value->name, "aclexplode") != 0 &&
+           strcmp(value->name, "_pg_expandarray") != 0;
+}
+
+/* (OLD).a is OLD.a. The binder takes other rows apart, except for two kinds: grants, and what
+ * information_schema._pg_expandarray returns, by which JDBC asks for the columns of keys: an
  * array of x and n. */
 struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
     int position = parser_position(parser);
     parser_expect_self(parser, '.');
-    if (parser_at_operator(parser, "*"))
-        parser_refuse(parser, position, "selecting the fields of a value is");
-    const char *name = parser_label(parser);
-    if (!parser_failed(parser) && is_trigger_row(value)) {
+    const char *name = parser_accept_operator(parser, "*") ? NULL : parser_label(parser);
+    if (parser_failed(parser)) return NULL;
+    if (!name || may_call_row_function(value)) return row_field(parser, value, name, position);
+    if (is_trigger_row(value)) {
         value->table = value->name;
         value->name = name;
         value->syntax_level = FEATURE_LEVEL_4;
@@ -93,7 +109,7 @@ struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
     for (size_t i = 0; i < ARRAY_LEN(grant_fields) && !parser_failed(parser); i++)
         if (strcmp(name, grant_fields[i].name) == 0) return grant_field(parser, value, i, position);
     bool known = !parser_failed(parser) && (strcmp(name, "x") == 0 || strcmp(name, "n") == 0);
-    if (!known) parser_refuse(parser, position, "selecting a field of a value is");
+    if (!known) return row_field(parser, value, name, position);
     struct ast_expr *node = parser_node(parser, AST_SUBSCRIPT, position);
     struct ast_expr *place = parser_node(parser, AST_INTEGER, position);
     if (parser_failed(parser)) return NULL;

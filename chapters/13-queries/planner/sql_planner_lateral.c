@@ -88,25 +88,44 @@ struct sql_plan *planner_functions(struct planner *planner, const struct bound_r
     return rows_node(planner, one, relation->calls, relation->call_count, relation->ordinality);
 }
 
+static struct sql_expr *column_at(struct planner *planner, uint32_t index, enum sql_type type) {
+    struct sql_expr *column = ARENA_NEW(planner->arena, struct sql_expr);
+    *column = (struct sql_expr){.kind = SQL_EXPR_COLUMN, .type = type, .typmod = -1};
+    column->column.index = index;
+    return column;
+}
+
+/* Replaces the last argument, which is the first of the function's columns, with all of them. */
+static void pass_all_columns(struct planner *planner, struct sql_expr *expr,
+                             const struct sql_function *function) {
+    uint32_t last = expr->arg_count - 1, first = expr->args[last]->column.index;
+    expr->arg_count = last + function->column_count;
+    struct sql_expr **args = ARENA_ARRAY(planner->arena, struct sql_expr *, expr->arg_count);
+    memcpy(args, expr->args, last * sizeof(*args));
+    for (uint32_t c = 0; c < function->column_count; c++)
+        args[last + c] = column_at(planner, first + c, function->columns[c].type);
+    expr->args = args;
+}
+
 /* Puts the calls in `expr` that return rows into `calls`, and columns behind those of `input` in
- * their place. */
+ * their place. A call with several columns is always a last argument (sql_binder_fields.c). */
 static struct sql_expr *take_calls(struct planner *planner, struct sql_expr *expr,
                                    const struct sql_plan *input, struct sql_expr ***calls,
                                    uint32_t *count) {
+    const struct sql_expr *last = expr->arg_count > 0 ? expr->args[expr->arg_count - 1] : NULL;
     for (uint32_t i = 0; i < expr->arg_count; i++)
         expr->args[i] = take_calls(planner, expr->args[i], input, calls, count);
+    if (last && sql_expr_returns_rows(last) && last->call.function->columns)
+        pass_all_columns(planner, expr, last->call.function);
     if (!sql_expr_returns_rows(expr)) return expr;
-    uint32_t at = 0;
+    uint32_t at = 0, index = input->column_count;
     while (at < *count && !planner_same_call(planner, (*calls)[at], expr))
-        at++;
+        index += columns_of((*calls)[at++]);
     if (at == *count) {
         ARENA_GROW(planner->arena, *calls, *count);
         (*calls)[(*count)++] = expr;
     }
-    struct sql_expr *column = ARENA_NEW(planner->arena, struct sql_expr);
-    *column = (struct sql_expr){.kind = SQL_EXPR_COLUMN, .type = expr->type, .typmod = -1};
-    column->column.index = input->column_count + at;
-    return column;
+    return column_at(planner, index, expr->type);
 }
 
 struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *input,

@@ -456,7 +456,8 @@ static bool copy_routines(const TableDescriptor *wire, struct arena *arena,
     }
     for (size_t i = 0; i < wire->n_triggers; i++) {
         table->triggers[i] = copy_message(&wire->triggers[i]->base, arena);
-        if (!table->triggers[i] || !sql_table_routine(table, wire->triggers[i]->function_id))
+        uint64_t function_id = wire->triggers[i]->function_id;
+        if (!table->triggers[i] || (function_id != 0 && !sql_table_routine(table, function_id)))
             return false;
     }
     return wire->kind != AST_FUNCTION || wire->n_routines == 1;

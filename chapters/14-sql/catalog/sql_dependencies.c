@@ -218,7 +218,8 @@ static enum status collect(struct collector *c) {
     for (uint32_t i = 0; i < table->trigger_count; i++) {
         const TriggerDescriptor *trigger = table->triggers[i];
         begin(c, SQL_PART_TRIGGER, i);
-        add(c, sql_whole(trigger->function_id), SQL_DEPENDS_EMBEDDED);
+        if (trigger->function_id != 0)
+            add(c, sql_whole(trigger->function_id), SQL_DEPENDS_EMBEDDED);
         add_columns(c, table, trigger->update_of, trigger->n_update_of, SQL_DEPENDS_NORMAL);
         add_columns(c, table, trigger->condition_of, trigger->n_condition_of, SQL_DEPENDS_NORMAL);
         add_objects(c, trigger->uses, trigger->n_uses, SQL_DEPENDS_WEAK);

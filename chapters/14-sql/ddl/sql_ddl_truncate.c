@@ -4,7 +4,9 @@
 #include "sql_catalog_store.h"
 #include "sql_ddl_internal.h"
 #include "sql_placement.h"
+#include "sql_plugin.h"
 #include "sql_sequences.h"
+#include "sql_triggers.h"
 
 struct truncation {
     struct ddl *ddl;
@@ -67,6 +69,48 @@ static enum status restart_sequences(struct truncation *truncation) {
     return STATUS_OK;
 }
 
+static bool has_triggers(const struct truncation *truncation) {
+    for (size_t i = 0; i < truncation->count; i++) {
+        const struct sql_table *table = truncation->tables[i];
+        for (uint32_t t = 0; t < table->trigger_count; t++)
+            if (table->triggers[t]->events & SQL_ON_TRUNCATE) return true;
+    }
+    return false;
+}
+
+/* The tables count as in use, so that no trigger alters, drops or truncates them. */
+static enum status fire_triggers(const struct truncation *truncation, bool before) {
+    struct ddl *ddl = truncation->ddl;
+    struct sql_context *context = ddl->context;
+    const struct sql_trigger_ops *triggers = sql_plugins_triggers(context->server);
+    if (!triggers)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "this node cannot run triggers");
+    struct bound_access *used = ARENA_ARRAY(ddl->arena, struct bound_access, truncation->count);
+    for (size_t i = 0; i < truncation->count; i++)
+        used[i].table = truncation->tables[i];
+    struct bound_statement bound = {.accesses = used, .access_count = (uint32_t)truncation->count};
+    struct sql_running running = {context->running, &bound, txn_savepoint(context->txn)};
+    enum status status = STATUS_OK;
+    context->running = &running;
+    for (size_t i = 0; i < truncation->count && status == STATUS_OK; i++)
+        status = triggers->truncate(context, truncation->tables[i], before, ddl->error);
+    context->running = running.outer;
+    return status;
+}
+
+/* A trigger can still change a descriptor, by a GRANT or a foreign key that references it. */
+static enum status fire_before(struct truncation *truncation) {
+    struct ddl *ddl = truncation->ddl;
+    TRY(fire_triggers(truncation, true));
+    for (size_t i = 0; i < truncation->count; i++) {
+        const struct sql_table **table = &truncation->tables[i];
+        TRY(sql_catalog_view_read_id(ddl->catalog, (*table)->id, table, ddl->error));
+        TRY(add_referrers(truncation, *table, false));
+    }
+    return STATUS_OK;
+}
+
 enum status ddl_truncate(struct ddl *ddl) {
     const struct ast_truncate *statement = ddl->statement->truncate;
     struct truncation truncation = {.ddl = ddl};
@@ -81,15 +125,21 @@ enum status ddl_truncate(struct ddl *ddl) {
     }
     for (size_t i = 0; i < truncation.count; i++)
         TRY(add_referrers(&truncation, truncation.tables[i], statement->cascade));
+    bool fires = has_triggers(&truncation);
+    if (fires) ddl->alone = false; /* no writer may add rows that a trigger has not seen */
     for (size_t i = 0; i < truncation.count; i++) {
         const struct sql_table *table = truncation.tables[i];
         TRY(sql_access_check_table(ddl->context, table, SQL_PRIVILEGE_TRUNCATE, ddl->error));
         TRY(sql_access_check_session(ddl->context, table, ddl->error));
         TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE));
         TRY(ddl_refuse_use(ddl, table, "TRUNCATE"));
-        struct sql_table emptied = *table;
+    }
+    if (fires) TRY(fire_before(&truncation));
+    for (size_t i = 0; i < truncation.count; i++) {
+        struct sql_table emptied = *truncation.tables[i];
         TRY(sql_placement_forget_spread(ddl->catalog->txn, &emptied, ddl->error));
         TRY(sql_catalog_new_storage(ddl->catalog, &emptied, ddl->error));
     }
-    return statement->restart ? restart_sequences(&truncation) : STATUS_OK;
+    if (statement->restart) TRY(restart_sequences(&truncation));
+    return fires ? fire_triggers(&truncation, false) : STATUS_OK;
 }

@@ -352,7 +352,8 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
         TRY(sql_plugins_inverted(context->server, &dml.inverted, error));
     prepare(&dml, statement, plan);
     enum status status = STATUS_OK;
-    if (!context->is_replica)
+    if (dml.triggers) status = dml.triggers->begin(&dml.trigger_write, plan->kind, error);
+    if (status == STATUS_OK && !context->is_replica)
         status = sql_references_new(context, plan->write.table, plan, &dml.references, error);
     context->frame.load = &dml.load;
     if (status == STATUS_OK) status = write_rows(&dml, plan, error);

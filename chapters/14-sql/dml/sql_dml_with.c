@@ -87,6 +87,9 @@ enum status sql_dml_execute(struct sql_context *context,
     struct sql_running running = {context->running, request->prepared->bound,
                                   request->since ? *request->since : txn_savepoint(context->txn)};
     context->running = &running;
+    struct sql_trigger_log trigger_log = {0};
+    arena_init_from(&trigger_log.arena, request->memory);
+    if (!context->frame.runs_inner) context->frame.trigger_log = &trigger_log;
     enum status status = sql_run_start(context, request, &statement.run, error);
     if (status == STATUS_OK) status = run_writes(&statement, true, error);
     if (status == STATUS_OK) status = run_itself(&statement, rows, returned, error);
@@ -96,6 +99,8 @@ enum status sql_dml_execute(struct sql_context *context,
     sql_run_free(statement.run);
     arena_deinit(&statement.arena);
     status = sql_references_settle(context, status, error);
+    context->frame.trigger_log = NULL;
+    arena_deinit(&trigger_log.arena);
     context->running = running.outer;
     return status;
 }

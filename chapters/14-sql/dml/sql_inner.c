@@ -190,6 +190,7 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
     sql_frame_push(context, &outer);
     context->frame.keeps_reads = context->frame.runs_inner = true;
     context->frame.loose_reads = outer.loose_reads;
+    context->frame.trigger_log = outer.trigger_log;
     const char *schema = inner->tables[0] ? inner->tables[0]->schema : "public";
     enum status status =
         sql_inner_call(context, inner->role, inner->restricted, schema, run_statement,

@@ -29,6 +29,7 @@ static const char *const names[] = {
     MODIFIERS("varbit"), MODIFIERS("time"), MODIFIERS("timestamp"), MODIFIERS("timestamptz"),
     MODIFIERS("interval"), "array_typanalyze", "ts_typanalyze", "array_subscript_handler",
     "raw_array_subscript_handler", "jsonb_subscript_handler", "domain_in", "domain_recv",
+    "tsvector_update_trigger",
     /* clang-format on */
 };
 

@@ -66,7 +66,8 @@ static void take_columns(struct sql_prepared *prepared, const struct bound_state
                                                           .table_id = columns[i].table_id,
                                                           .column_id = columns[i].column_id,
                                                           .collation = columns[i].collation,
-                                                          .domain = columns[i].domain};
+                                                          .domain = columns[i].domain,
+                                                          .is_record = columns[i].is_record};
     }
 }
 

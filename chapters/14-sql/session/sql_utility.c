@@ -341,7 +341,11 @@ enum status sql_command_create_index(struct sql_command *command) {
         TRY(sql_lock_for_change(context, create->table, AST_LOCK_SHARE, false, command->error));
     if (create->index.method == SQL_GIN)
         TRY(sql_plugins_inverted(context->server, &unused, command->error));
-    return sql_create_index(context, command->request, command->error);
+    TRY(sql_create_index(context, command->request, command->error));
+    const char *method = command->statement->create_index->method;
+    if (method && strcmp(method, "gist") == 0)
+        sql_notice(context, SQL_NOTICE, "00000", "substituting access method \"gin\" for \"gist\"");
+    return STATUS_OK;
 }
 
 /* Sets the mode of all constraints of that name in one schema. */

@@ -113,6 +113,21 @@ static bool check_counts(const struct pg_bind *bind, const struct sql_prepared *
     return false;
 }
 
+static bool check_records(const struct pg_bind *bind, const struct sql_prepared *prepared,
+                          struct sql_error *error) {
+    size_t count;
+    const struct sql_result_column *columns = sql_prepared_columns(prepared, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (!columns[i].is_record ||
+            pg_format_at(bind->result_formats, bind->result_format_count, (uint16_t)i) == PG_TEXT)
+            continue;
+        (void)sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                            "a row in binary format is not supported");
+        return false;
+    }
+    return true;
+}
+
 static bool check_formats(struct slice formats, uint16_t count, struct sql_error *error) {
     for (uint16_t i = 0; i < count; i++) {
         uint16_t format = pg_format_at(slice_from(formats, (size_t)i * 2), 1, 0);
@@ -164,7 +179,8 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
     struct sql_prepared *prepared = find_prepared(connection, text(bind.statement), error);
     if (!prepared || !check_counts(&bind, prepared, error) ||
         !check_formats(bind.formats, bind.format_count, error) ||
-        !check_formats(bind.result_formats, bind.result_format_count, error))
+        !check_formats(bind.result_formats, bind.result_format_count, error) ||
+        !check_records(&bind, prepared, error))
         return false;
     struct arena arena;
     struct budget memory; /* an array or a document takes many times the bytes of its text */

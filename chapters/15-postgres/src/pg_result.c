@@ -2,6 +2,7 @@
 #include "mem.h"
 #include "pg_connection.h"
 #include "sql_catalog.h"
+#include "sql_routine.h"
 
 static uint16_t format_of(const struct pg_portal_formats *formats, size_t column) {
     if (!formats) return PG_TEXT;
@@ -17,7 +18,7 @@ void pg_describe_columns(struct pg_connection *connection, const struct sql_resu
             .name = slice_of_string(columns[i].name),
             .table_oid = sql_table_oid(columns[i].table_id),
             .column_number = (uint16_t)columns[i].column_id,
-            .type_oid = sql_type_oid(columns[i].type.type),
+            .type_oid = columns[i].is_record ? SQL_RECORD_OID : sql_type_oid(columns[i].type.type),
             .type_length = type->length_bytes,
             .typmod = columns[i].type.typmod,
             .format = format_of(formats, i),

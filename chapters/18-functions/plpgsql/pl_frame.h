@@ -116,6 +116,12 @@ void pl_compact(struct pl_frame *frame);
 
 enum status pl_evaluate(struct pl_frame *frame, const struct pl_query *query,
                         struct sql_datum *out) MUST_CHECK;
+/* The same, but a row yields its text. */
+enum status pl_evaluate_or_print(struct pl_frame *frame, const struct pl_query *query,
+                                 struct sql_datum *out) MUST_CHECK;
+/* Where a row is expected. The result may also be a scalar, and may borrow from a variable. */
+enum status pl_evaluate_row(struct pl_frame *frame, const struct pl_query *query,
+                            struct pl_value *out) MUST_CHECK;
 enum status pl_evaluate_as(struct pl_frame *frame, const struct pl_query *query, enum sql_type type,
                            struct sql_datum *out) MUST_CHECK;
 /* NULL counts as false. */

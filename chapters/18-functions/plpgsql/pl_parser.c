@@ -77,7 +77,8 @@ static bool is_built_in(const struct ast_type *type) {
 }
 
 static bool needs_catalog(const struct ast_expr *node) {
-    if (node->kind >= AST_SUBQUERY && node->kind <= AST_ALL) return true;
+    if ((node->kind >= AST_SUBQUERY && node->kind <= AST_ALL) || node->kind == AST_FIELD)
+        return true;
     if (node->kind == AST_CAST) return !is_built_in(node->type);
     return node->kind == AST_CALL && ((node->schema && strcmp(node->schema, "pg_catalog") != 0) ||
                                       !sql_function_exists(slice_of_string(node->name)));
@@ -85,16 +86,39 @@ static bool needs_catalog(const struct ast_expr *node) {
 
 static bool is_call(const struct ast_expr *node) { return node->kind == AST_CALL; }
 
+/* SELECT * FROM f() for f(), and SELECT (ROW(a, b)).* for ROW(a, b). Either evaluates `row`
+ * once. */
+static const struct ast_statement *select_fields(struct arena *arena,
+                                                 const struct ast_statement *statement) {
+    struct ast_exprs row = {&statement->select->targets->value, 1};
+    struct ast_select *select = ARENA_NEW(arena, struct ast_select);
+    struct ast_expr star = {.kind = AST_FIELD, .star = true, .args = row};
+    if (row.items[0]->kind == AST_CALL) {
+        struct ast_from from = {.kind = AST_FROM_FUNCTION, .alias = PL_SCALAR_COLUMN, .calls = row};
+        star = (struct ast_expr){.kind = AST_STAR};
+        select->from = ARENA_NEW(arena, struct ast_from *);
+        select->from[select->from_count++] = arena_dup(arena, &from, sizeof from);
+    }
+    select->targets = ARENA_NEW(arena, struct ast_target);
+    select->targets[select->target_count++].value = arena_dup(arena, &star, sizeof star);
+    struct ast_statement *copy = arena_dup(arena, statement, sizeof *statement);
+    copy->select = select;
+    return copy;
+}
+
 static const struct pl_query *add_query(struct pl_parser *pl,
                                         const struct ast_statement *statement) {
     struct pl_query *query = ARENA_NEW(pl->sql.arena, struct pl_query);
-    *query = (struct pl_query){statement, sole_expression(statement), pl->scope,
-                               pl->program->query_count, false};
+    *query = (struct pl_query){
+        statement, sole_expression(statement), pl->scope, pl->program->query_count, false, NULL};
     query->has_call = ast_expr_any(query->expr, is_call);
     PL_APPEND(pl, pl->program->queries, pl->program->query_count, query);
     if (!query->expr || query->expr->depth + pl->depth > SHALLOW_DEPTH ||
         ast_expr_any(query->expr, needs_catalog))
         pl->program->self_contained = false;
+    const struct ast_expr *expr = query->expr;
+    if (expr && (expr->kind == AST_ROW || (is_call(expr) && needs_catalog(expr))))
+        query->fields = add_query(pl, select_fields(pl->sql.arena, statement));
     return query;
 }
 

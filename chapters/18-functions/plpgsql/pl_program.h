@@ -51,13 +51,17 @@ struct pl_variable {
     const RoutineArgument *output; /* the OUT parameter that it stands for, or NULL */
 };
 
+/* The only column of a query's `fields`, if its function turns out to return a scalar. */
+#define PL_SCALAR_COLUMN "?scalar?"
+
 /* A SQL statement. An expression x is SELECT x. */
 struct pl_query {
     const struct ast_statement *statement;
     const struct ast_expr *expr; /* if the statement is nothing but SELECT expr */
     const struct pl_variable *scope;
-    uint32_t number; /* within the program */
-    bool has_call;   /* in `expr` */
+    uint32_t number;               /* within the program */
+    bool has_call;                 /* in `expr` */
+    const struct pl_query *fields; /* selects the fields of `expr`, if that may be a row; or NULL */
 };
 
 struct pl_target {

@@ -416,19 +416,53 @@ enum status pl_run_query(struct pl_frame *frame, const struct pl_statement *stat
 
 /* ---- expressions ----------------------------------------------------------------------------- */
 
-enum status pl_evaluate(struct pl_frame *frame, const struct pl_query *query,
-                        struct sql_datum *out) {
+static enum status refuse_several_rows(struct pl_frame *frame) {
+    return sql_error_set(frame->error, SQLSTATE_CARDINALITY_VIOLATION,
+                         "query returned more than one row");
+}
+
+static enum status evaluate(struct pl_frame *frame, const struct pl_query *query,
+                            bool prints_records, struct sql_datum *out) {
     bool plpgsql = frame->function->program.routine->plpgsql;
     struct routine_rows rows = {.arena = &frame->scratch, .keep = 1, .limit = plpgsql ? 2 : 1};
+    rows.prints_records = prints_records;
     TRY(run_static(frame, query, &rows));
     if (rows.column_count != 1)
         return sql_error_set(frame->error, plpgsql ? SQLSTATE_SYNTAX_ERROR : "42P13",
                              "query returned %u columns", rows.column_count);
-    if (rows.count > 1 && plpgsql)
-        return sql_error_set(frame->error, SQLSTATE_CARDINALITY_VIOLATION,
-                             "query returned more than one row");
+    if (rows.count > 1 && plpgsql) return refuse_several_rows(frame);
     if (!plpgsql) frame->row_count = rows.count;
     *out = rows.count > 0 ? rows.values[0] : sql_datum_null(rows.columns[0].type.type);
+    return STATUS_OK;
+}
+
+enum status pl_evaluate(struct pl_frame *frame, const struct pl_query *query,
+                        struct sql_datum *out) {
+    return evaluate(frame, query, false, out);
+}
+
+enum status pl_evaluate_or_print(struct pl_frame *frame, const struct pl_query *query,
+                                 struct sql_datum *out) {
+    return evaluate(frame, query, true, out);
+}
+
+enum status pl_evaluate_row(struct pl_frame *frame, const struct pl_query *query,
+                            struct pl_value *out) {
+    const struct pl_value *record = pl_record_of(frame, query);
+    *out = record ? *record : (struct pl_value){0};
+    out->datum = sql_datum_null(SQL_TEXT);
+    if (record) return STATUS_OK;
+    if (!query->fields) return pl_evaluate(frame, query, &out->datum);
+    struct routine_rows rows = {.arena = &frame->scratch, .keep = 1, .limit = 2};
+    TRY(run_static(frame, query->fields, &rows));
+    if (rows.count > 1) return refuse_several_rows(frame);
+    out->is_record = rows.column_count != 1 || strcmp(rows.columns->name, PL_SCALAR_COLUMN) != 0;
+    if (out->is_record) {
+        out->shape = pl_shape_of(rows.columns, rows.column_count);
+        out->fields = rows.values;
+    } else if (rows.count > 0) {
+        out->datum = rows.values[0];
+    }
     return STATUS_OK;
 }
 

@@ -1,9 +1,9 @@
 /* pl_raise.c - RAISE, ASSERT and GET DIAGNOSTICS, and where an error happened. */
-#include <ctype.h>
 #include <stdio.h>
 
 #include "mem.h"
 #include "pl_frame.h"
+#include "sql_record.h"
 
 /* ---- context --------------------------------------------------------------------------------- */
 
@@ -52,37 +52,10 @@ void pl_locate_error(struct pl_frame *frame) {
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-/* As PostgreSQL prints a field of a row: in quotes if it is empty or has special characters. */
-static void put_field(struct buf *out, struct slice text) {
-    bool quoted = text.len == 0;
-    for (size_t i = 0; i < text.len; i++)
-        quoted |= strchr("\"\\(),", text.data[i]) || isspace(text.data[i]);
-    if (quoted) buf_append_byte(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == '"' || text.data[i] == '\\') buf_append_byte(out, text.data[i]);
-        buf_append_byte(out, text.data[i]);
-    }
-    if (quoted) buf_append_byte(out, '"');
-}
-
 static enum status put_datum(struct pl_frame *frame, struct sql_datum value, struct buf *out) {
     if (sql_type_has_names(value.type)) TRY(pl_convert(frame, SQL_TYPED(SQL_TEXT), &value));
     sql_datum_print(&value, frame->eval.clock, out);
     return STATUS_OK;
-}
-
-static void put_record(struct pl_frame *frame, const struct pl_value *record, struct buf *out) {
-    struct buf field = BUF_INIT;
-    buf_append_byte(out, '(');
-    for (uint32_t i = 0; i < record->shape.count; i++) {
-        if (i > 0) buf_append_byte(out, ',');
-        if (record->fields[i].is_null) continue;
-        buf_clear(&field);
-        sql_datum_print(&record->fields[i], frame->eval.clock, &field);
-        put_field(out, buf_slice(&field));
-    }
-    buf_append_byte(out, ')');
-    buf_deinit(&field);
 }
 
 /* *out is NULL for a NULL. */
@@ -91,12 +64,12 @@ static enum status text_of(struct pl_frame *frame, const struct pl_query *query,
     struct sql_datum value = sql_datum_null(SQL_TEXT);
     struct buf text = BUF_INIT;
     *out = NULL;
-    if (!record) TRY(pl_evaluate(frame, query, &value));
+    if (!record) TRY(pl_evaluate_or_print(frame, query, &value));
     if (record ? !record->fields : value.is_null) return STATUS_OK;
     if (record)
-        put_record(frame, record, &text);
-    else
-        TRY(put_datum(frame, value, &text));
+        TRY(sql_record_text(&frame->eval, record->fields, record->shape.count, &value,
+                            frame->error));
+    TRY(put_datum(frame, value, &text));
     *out = arena_string(&frame->scratch, buf_slice(&text));
     buf_deinit(&text);
     return STATUS_OK;

@@ -14,6 +14,7 @@ static enum status add_row(struct pl_frame *frame, const struct sql_result_colum
                            const struct sql_datum *values) {
     enum { STEPS_A_VALUE = 20 };
     const RoutineDescriptor *routine = routine_of(frame);
+    if (!values && routine->omits_null_row) return STATUS_OK;
     struct pl_rows *rows = frame->rows;
     struct pl_row *row =
         arena_zalloc(rows->arena, sizeof *row + routine->n_columns * sizeof *row->values);
@@ -58,13 +59,23 @@ static enum status refuse_shape(struct pl_frame *frame, const char *message, con
     return STATUS_INVALID;
 }
 
+/* current_user, pg_typeof and their kin yield text here, on which stored expressions rely. So text
+ * also stands for the types that they have in PostgreSQL. */
+static bool is_declared_type(enum sql_type type, enum sql_type declared) {
+    if (type == declared) return true;
+    if (type == SQL_ARRAY(SQL_TEXT))
+        return declared == SQL_ARRAY(SQL_NAME) || declared == SQL_ARRAY(SQL_REGTYPE);
+    return type == SQL_TEXT && (declared == SQL_NAME || declared == SQL_REGTYPE);
+}
+
 /* PL/pgSQL requires exactly the declared types, while SQL applies assignment casts. */
 static enum status check_shape(struct pl_frame *frame, struct pl_shape shape, const char *message) {
     const RoutineDescriptor *routine = routine_of(frame);
     for (uint32_t c = 0; c < shape.count && c < routine->n_columns; c++) {
         enum sql_type type = shape.fields[c].type.type;
         enum sql_type declared = sql_routine_type(routine->columns[c]->type_oid);
-        if (routine->plpgsql ? type == declared : pl_sql_may_return(type, declared)) continue;
+        if (routine->plpgsql ? is_declared_type(type, declared) : pl_sql_may_return(type, declared))
+            continue;
         const char *detail = arena_printf(
             &frame->scratch, "Returned type %s does not match expected type %s in column %u.",
             type_name(frame, type), type_name(frame, declared), c + 1);
@@ -107,20 +118,20 @@ enum status pl_end_outputs(struct pl_frame *frame) {
 enum status pl_return_next(struct pl_frame *frame, const struct pl_statement *statement) {
     if (!statement->query) return pl_add_row(frame, output_values(frame));
     bool is_row = routine_of(frame)->result_table != 0;
-    const struct pl_value *record = is_row ? pl_record_of(frame, statement->query) : NULL;
-    if (record && record->fields)
-        TRY(check_shape(frame, record->shape,
+    struct pl_value value = {0};
+    TRY(is_row ? pl_evaluate_row(frame, statement->query, &value)
+               : pl_evaluate(frame, statement->query, &value.datum));
+    if (value.fields)
+        TRY(check_shape(frame, value.shape,
                         statement->kind == PL_RETURN
                             ? "returned record type does not match expected record type"
                             : "wrong record type supplied in RETURN NEXT"));
-    if (record) return add_row(frame, record->shape.fields, record->fields);
-    struct sql_datum value;
-    TRY(pl_evaluate(frame, statement->query, &value));
-    if (is_row && !value.is_null)
+    if (value.is_record) return add_row(frame, value.shape.fields, value.fields);
+    if (is_row && !value.datum.is_null)
         return sql_error_set(
             frame->error, SQLSTATE_DATATYPE_MISMATCH,
             "cannot return non-composite value from function returning composite type");
-    return add_row(frame, &(struct sql_result_column){0}, is_row ? NULL : &value);
+    return add_row(frame, &(struct sql_result_column){0}, is_row ? NULL : &value.datum);
 }
 
 /* Also the last statement of a body in SQL, of which only the first row counts without SETOF. */
@@ -144,7 +155,8 @@ static enum status assign_output(struct pl_frame *frame, const struct pl_query *
     uint32_t position = rows->positions[column];
     struct pl_target target = {0};
     if (position < args.count)
-        target = pl_target_of(&frame->scratch, call->scope, args.items[position]);
+        target =
+            pl_target_of(&frame->scratch, call->scope, ast_argument_value(args.items[position]));
     if (!target.variable)
         return sql_error_set(frame->error, SQLSTATE_SYNTAX_ERROR,
                              "procedure parameter \"%s\" is an output parameter but corresponding "

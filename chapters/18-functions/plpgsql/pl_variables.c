@@ -176,13 +176,16 @@ enum status pl_assign(struct pl_frame *frame, const struct pl_target *target,
 enum status pl_assign_query(struct pl_frame *frame, const struct pl_target *target,
                             const struct pl_query *query) {
     struct pl_value *slot = &frame->slots[target->variable->slot];
-    const struct pl_value *record =
-        slot->is_record && !target->field ? pl_record_of(frame, query) : NULL;
-    struct sql_datum value = sql_datum_null(SQL_TEXT);
-    if (record && record->fields) return assign_record(frame, slot, record->shape, record->fields);
-    if (record && !slot->is_typed) slot->shape = record->shape;
-    if (!record) TRY(pl_evaluate(frame, query, &value));
-    return pl_assign(frame, target, value);
+    struct pl_value value = {0};
+    if (slot->is_record && !target->field)
+        TRY(pl_evaluate_row(frame, query, &value));
+    else if (slot->is_typed || target->field)
+        TRY(pl_evaluate_or_print(frame, query, &value.datum));
+    else /* the operand of a CASE */
+        TRY(pl_evaluate(frame, query, &value.datum));
+    if (value.fields) return assign_record(frame, slot, value.shape, value.fields);
+    if (value.is_record && !slot->is_typed) slot->shape = copy_shape(&frame->values, value.shape);
+    return pl_assign(frame, target, value.datum);
 }
 
 enum status pl_assign_row(struct pl_frame *frame, const struct pl_statement *statement,

@@ -14,10 +14,8 @@
 enum { OID_PG_TRIGGER = 2620, OID_SQL = 14, OID_PLPGSQL = 13599 };
 enum { TYPE_ROW = 1 << 0, TYPE_BEFORE = 1 << 1 }; /* in tgtype */
 
-static const struct {
-    enum sql_row_event event;
-    const char *name;
-} events[] = {{SQL_ON_INSERT, "INSERT"}, {SQL_ON_DELETE, "DELETE"}, {SQL_ON_UPDATE, "UPDATE"}};
+/* The events of the SQL standard, in the order in which they are printed. */
+static const enum sql_row_event events[] = {SQL_ON_INSERT, SQL_ON_DELETE, SQL_ON_UPDATE};
 
 /* By enum sql_parameter_mode. */
 static const struct {
@@ -138,7 +136,9 @@ static const char *call_of(struct sql_system *system, const struct sql_table *ta
                            const TriggerDescriptor *trigger) {
     const RoutineDescriptor *routine = sql_table_routine(table, trigger->function_id);
     struct buf out = BUF_INIT;
-    buf_printf(&out, "EXECUTE FUNCTION %s(", visible_name(system, routine->schema, routine->name));
+    buf_printf(&out, "EXECUTE FUNCTION %s(",
+               routine ? visible_name(system, routine->schema, routine->name)
+                       : TRIGGER_SEARCH_FUNCTION);
     for (size_t i = 0; i < trigger->n_args; i++)
         buf_printf(&out, "%s%s", i > 0 ? ", " : "",
                    sql_quote_literal(&system->arena, slice_of_string(trigger->args[i])));
@@ -168,16 +168,18 @@ static const char *trigger_definition(struct sql_system *system, const struct sq
     buf_printf(&out, "CREATE TRIGGER %s %s ", sql_quote_name(&system->arena, trigger->name),
                trigger->before ? "BEFORE" : "AFTER");
     for (size_t i = 0; i < ARRAY_LEN(events); i++) {
-        if (!(trigger->events & events[i].event)) continue;
-        buf_printf(&out, "%s%s", separator, events[i].name);
+        if (!(trigger->events & events[i])) continue;
+        buf_printf(&out, "%s%s", separator, trigger_event_name(events[i]));
         separator = " OR ";
     }
     for (size_t i = 0; i < trigger->n_update_of; i++) {
         buf_append_string(&out, i == 0 ? " OF " : ", ");
         sql_put_identifier(&out, sql_table_public_column(table, trigger->update_of[i])->name);
     }
-    buf_printf(&out, " ON %s FOR EACH ROW ",
-               sql_quote_qualified(&system->arena, visible ? NULL : table->schema, table->name));
+    if (trigger->events & SQL_ON_TRUNCATE) buf_printf(&out, "%sTRUNCATE", separator);
+    buf_printf(&out, " ON %s FOR EACH %s ",
+               sql_quote_qualified(&system->arena, visible ? NULL : table->schema, table->name),
+               trigger_level_name(trigger));
     if (condition) buf_printf(&out, "WHEN (%s) ", condition);
     buf_append_string(&out, call_of(system, table, trigger));
     return take_text(system, &out);
@@ -321,8 +323,11 @@ static void add_trigger(struct system_rows *rows, const struct sql_table *table,
         buf_append(&args, trigger->args[i], strlen(trigger->args[i]) + 1);
     const char *column_list = take_text(rows->system, &columns);
     ROW(rows, number(trigger_oid(table, place)), number(sql_table_oid(table->id)),
-        text(trigger->name), number(sql_table_oid(trigger->function_id)),
-        number(trigger->events | TYPE_ROW | (trigger->before ? TYPE_BEFORE : 0)),
+        text(trigger->name),
+        number(trigger->function_id != 0 ? sql_table_oid(trigger->function_id)
+                                         : system_function_oid(TRIGGER_SEARCH_FUNCTION)),
+        number(trigger->events | (trigger->per_statement ? 0 : TYPE_ROW) |
+               (trigger->before ? TYPE_BEFORE : 0)),
         text(trigger->enabled), number((int64_t)trigger->n_args), text(column_list),
         sql_datum_text(SQL_BYTEA, buf_slice(&args)),
         text(condition_of(rows->system, table, trigger)));
@@ -339,14 +344,16 @@ static void add_standard_trigger(struct system_rows *rows, const struct sql_tabl
         return;
     for (size_t e = 0; e < ARRAY_LEN(events); e++) {
         int64_t order = 1;
-        if (!(trigger->events & events[e].event)) continue;
+        if (!(trigger->events & events[e])) continue;
         for (uint32_t i = 0; i < place; i++)
             order += table->triggers[i]->before == trigger->before &&
-                     (table->triggers[i]->events & events[e].event);
-        ROW(rows, text(database), text(table->schema), text(trigger->name), text(events[e].name),
-            text(database), text(table->schema), text(table->name), number(order),
+                     table->triggers[i]->per_statement == trigger->per_statement &&
+                     (table->triggers[i]->events & events[e]);
+        ROW(rows, text(database), text(table->schema), text(trigger->name),
+            text(trigger_event_name(events[e])), text(database), text(table->schema),
+            text(table->name), number(order),
             text(owned ? condition_of(rows->system, table, trigger) : NULL),
-            text(call_of(rows->system, table, trigger)), text("ROW"),
+            text(call_of(rows->system, table, trigger)), text(trigger_level_name(trigger)),
             text(trigger->before ? "BEFORE" : "AFTER"));
     }
 }

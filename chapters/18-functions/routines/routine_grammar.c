@@ -287,11 +287,11 @@ static void trigger_events(struct parser *parser, struct ast_trigger *trigger) {
     trigger->before = at(parser, " before ");
     expect(parser, " before after ");
     do {
-        refuse_at(parser, " truncate ", "TRUNCATE triggers are");
-        uint32_t event = at(parser, " insert ")   ? SQL_ON_INSERT
-                         : at(parser, " delete ") ? SQL_ON_DELETE
-                                                  : SQL_ON_UPDATE;
-        expect(parser, " insert delete update ");
+        uint32_t event = at(parser, " insert ")     ? SQL_ON_INSERT
+                         : at(parser, " delete ")   ? SQL_ON_DELETE
+                         : at(parser, " truncate ") ? SQL_ON_TRUNCATE
+                                                    : SQL_ON_UPDATE;
+        expect(parser, " insert delete truncate update ");
         if (trigger->events & event)
             parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR, "duplicate trigger events specified");
         trigger->events |= event;
@@ -322,9 +322,12 @@ static void create_trigger(struct parser *parser, struct ast_trigger *trigger) {
     expect(parser, " on ");
     trigger->table = parser_relation(parser);
     refuse_at(parser, " referencing ", "transition tables are");
-    if (take(parser, " for ")) (void)take(parser, " each ");
-    refuse_at(parser, " statement when execute ", "statement-level triggers are");
-    expect(parser, " row ");
+    trigger->per_statement = true;
+    if (take(parser, " for ")) {
+        (void)take(parser, " each ");
+        trigger->per_statement = at(parser, " statement ");
+        expect(parser, " row statement ");
+    }
     if (take(parser, " when ")) {
         parser_expect_self(parser, '(');
         trigger->condition_text = expression_text(parser, &trigger->condition);

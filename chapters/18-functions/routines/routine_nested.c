@@ -246,6 +246,11 @@ enum status routine_nested_run(struct routine_nested *nested, const struct sql_d
                                             .memory = rows->arena->budget,
                                             .max_rows = rows->limit};
     if (!nested->is_volatile && context->running) request.since = &context->running->since;
+    for (size_t c = 0; c < nested->prepared->column_count; c++) {
+        if (nested->prepared->columns[c].is_record && rows->keep > 0 && !rows->prints_records)
+            return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "using a row as a whole is not supported here");
+    }
     describe(nested->prepared, rows);
     if (routine_call_of(nested->prepared->statement))
         rows->positions = output_positions(nested->prepared, rows->arena);

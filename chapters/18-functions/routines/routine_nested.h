@@ -13,6 +13,7 @@ struct routine_rows {
     struct arena *arena; /* of the results; its budget is the statement's */
     uint64_t keep;       /* so many rows are copied, at most */
     uint64_t limit;      /* a query stops after so many; 0: at its end */
+    bool prints_records; /* a column that is a row may be kept as its text; otherwise 0A000 */
     bool returns_rows;
     const struct sql_result_column *columns;
     uint32_t column_count;

@@ -56,7 +56,7 @@ struct ast_trigger_switch {
 struct ast_trigger {
     const char *name;
     struct ast_relation table, function;
-    bool replace, if_exists, before;
+    bool replace, if_exists, before, per_statement;
     uint32_t events;
     struct ast_names columns, args;
     const struct ast_expr *condition;

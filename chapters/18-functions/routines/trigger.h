@@ -1,4 +1,4 @@
-/* trigger.h - row triggers: what their statements, their firing and the system tables share.
+/* trigger.h - triggers: what their statements, their firing and the system tables share.
  *
  * A WHEN condition is stored with column IDs in place of names, as in new."3" > 0, so that renaming
  * a column changes no trigger. */
@@ -25,5 +25,20 @@ enum status trigger_acquire_condition(struct sql_context *context, const struct 
 /* Gives NEW, OLD and the TG_ variables of a frame their types, for binding. */
 void trigger_pass_no_rows(struct pl_frame *frame, const struct sql_table *table,
                           const TriggerDescriptor *trigger);
+
+/* "INSERT" */
+const char *trigger_event_name(enum sql_row_event event);
+static inline const char *trigger_level_name(const TriggerDescriptor *trigger) {
+    return trigger->per_statement ? "STATEMENT" : "ROW";
+}
+
+/* The built-in function of a trigger whose function_id is 0. */
+#define TRIGGER_SEARCH_FUNCTION "tsvector_update_trigger"
+/* Runs it. `row` is the new row of a BEFORE ROW trigger; NULL fails with 39P01. `update` is NULL
+ * for an inserted row. The vector is allocated in eval->arena. */
+enum status trigger_update_vector(struct sql_eval_context *eval, const struct sql_table *table,
+                                  const TriggerDescriptor *trigger,
+                                  const struct sql_plan_write *update, struct sql_datum *row,
+                                  struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -119,6 +119,9 @@ static bool is_whole_new(const struct ast_expr *expr) {
 static enum status check_simple(void *arg, const struct ast_expr *expr) {
     const struct new_trigger *made = arg;
     struct ddl *ddl = made->ddl;
+    if (made->trigger->per_statement && (expr->kind == AST_COLUMN || expr->kind == AST_STAR))
+        return sql_error_set(ddl->error, INVALID_DEFINITION,
+                             "statement trigger's WHEN condition cannot reference column values");
     for (uint32_t place = 0; is_whole_new(expr) && place < made->table->column_count; place++)
         TRY(check_new_column(made, place));
     if (expr->kind >= AST_SUBQUERY && expr->kind <= AST_ALL)
@@ -244,9 +247,15 @@ static enum status bind_columns(struct new_trigger *made) {
 static enum status bind_function(struct ddl *ddl, TriggerDescriptor *trigger) {
     const struct ast_trigger *tree = tree_of(ddl);
     const struct sql_table *function;
+    trigger->n_args = tree->args.count;
+    trigger->args = ARENA_ARRAY(ddl->arena, char *, tree->args.count + 1);
+    for (size_t i = 0; i < tree->args.count; i++)
+        trigger->args[i] = routine_text(ddl, tree->args.items[i]);
+    if (strcmp(tree->function.name, TRIGGER_SEARCH_FUNCTION) == 0 &&
+        (!tree->function.schema || strcmp(tree->function.schema, "pg_catalog") == 0))
+        return ddl_require_level(ddl, FEATURE_LEVEL_7, TRIGGER_SEARCH_FUNCTION);
     if (sql_is_among(slice_of_string(tree->function.name),
-                     " suppress_redundant_updates_trigger tsvector_update_trigger "
-                     "tsvector_update_trigger_column "))
+                     " suppress_redundant_updates_trigger tsvector_update_trigger_column "))
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "function %s is not supported", tree->function.name);
     TRY(routine_find(ddl, &(struct ast_signature){.name = tree->function, .has_args = true}, false,
@@ -256,10 +265,6 @@ static enum status bind_function(struct ddl *ddl, TriggerDescriptor *trigger) {
         return sql_error_set(ddl->error, INVALID_DEFINITION, "function %s must return type trigger",
                              tree->function.name);
     trigger->function_id = function->id;
-    trigger->n_args = tree->args.count;
-    trigger->args = ARENA_ARRAY(ddl->arena, char *, tree->args.count + 1);
-    for (size_t i = 0; i < tree->args.count; i++)
-        trigger->args[i] = routine_text(ddl, tree->args.items[i]);
     return STATUS_OK;
 }
 
@@ -274,6 +279,10 @@ static enum status create_trigger(struct ddl *ddl) {
     trigger.enabled = routine_text(ddl, "O");
     trigger.events = tree->events;
     trigger.before = tree->before;
+    trigger.per_statement = tree->per_statement;
+    if (tree->per_statement) TRY(ddl_require_level(ddl, FEATURE_LEVEL_7, "a statement trigger"));
+    if (!tree->per_statement && (tree->events & SQL_ON_TRUNCATE))
+        return ROUTINE_REFUSE(ddl, "TRUNCATE FOR EACH ROW triggers are not supported");
     TRY(bind_columns(&made));
     if (tree->condition) TRY(bind_condition(&made));
     TRY(bind_function(ddl, &trigger));

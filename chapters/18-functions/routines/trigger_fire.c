@@ -1,10 +1,13 @@
-/* trigger_fire.c - runs the row triggers of one INSERT, UPDATE or DELETE.
+/* trigger_fire.c - runs the triggers of one INSERT, UPDATE, DELETE or TRUNCATE.
  *
  * BEFORE triggers run for a batch before its constraints are checked. AFTER triggers are queued
  * with copies of their rows, and run when the statement's foreign keys have been settled.
+ * Statement triggers run before the first row, and after the queued row triggers.
  *
  * A row has a value for each column of the table. The visible columns come first, and are the
  * fields of NEW and OLD. */
+#include <assert.h>
+
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_array.h"
@@ -24,23 +27,45 @@ struct armed {
 struct row_event {
     const struct armed *armed;
     const struct sql_datum *old_row, *new_row; /* NULL: there is none */
+    enum sql_row_event kind;
+};
+
+/* One kind of write to one table, in a sql_trigger_log. Of all such writes, the first fires the
+ * BEFORE STATEMENT triggers, and the last the AFTER STATEMENT triggers. */
+struct statement_event {
+    uint64_t table_id;
+    enum sql_row_event kind;
+    const struct firing *last;
+    struct statement_event *next;
 };
 
 struct firing {
     struct sql_context *context;
     const struct sql_table *table;
+    const struct sql_plan_write *plan; /* NULL for TRUNCATE, and once the write has ended */
     struct arena arena;
     struct sql_eval_context eval;
     struct pl_shape shape;
     struct armed *armed;
     uint32_t armed_count;
-    uint32_t before_events, after_events;
+    uint32_t before_events, after_events; /* of row triggers */
     struct row_event *queue;
     size_t queued;
+    const struct statement_event *statements[2]; /* an upsert is both an INSERT and an UPDATE */
+    uint32_t statement_count;
 };
 
-static enum sql_row_event kind_of(const struct row_event *event) {
-    return !event->old_row ? SQL_ON_INSERT : event->new_row ? SQL_ON_UPDATE : SQL_ON_DELETE;
+const char *trigger_event_name(enum sql_row_event event) {
+    return event == SQL_ON_INSERT   ? "INSERT"
+           : event == SQL_ON_UPDATE ? "UPDATE"
+           : event == SQL_ON_DELETE ? "DELETE"
+                                    : "TRUNCATE";
+}
+
+static struct row_event event_of_row(const struct sql_datum *old_row,
+                                     const struct sql_datum *new_row) {
+    enum sql_row_event kind = !old_row ? SQL_ON_INSERT : new_row ? SQL_ON_UPDATE : SQL_ON_DELETE;
+    return (struct row_event){NULL, old_row, new_row, kind};
 }
 
 /* ---- one call -------------------------------------------------------------------------------- */
@@ -64,7 +89,7 @@ static void set_variables(struct pl_value *slots, const struct sql_table *table,
                           const TriggerDescriptor *trigger, struct sql_datum args) {
     slots[PL_TG_NAME] = text_of(SQL_NAME, trigger->name);
     slots[PL_TG_WHEN] = text_of(SQL_TEXT, trigger->before ? "BEFORE" : "AFTER");
-    slots[PL_TG_LEVEL] = text_of(SQL_TEXT, "ROW");
+    slots[PL_TG_LEVEL] = text_of(SQL_TEXT, trigger_level_name(trigger));
     slots[PL_TG_OP] = text_of(SQL_TEXT, "INSERT");
     slots[PL_TG_RELID] = pl_typed_value(sql_datum_int(SQL_OID, sql_table_oid(table->id)));
     slots[PL_TG_RELNAME] = slots[PL_TG_TABLE_NAME] = text_of(SQL_NAME, table->name);
@@ -89,7 +114,7 @@ static void open_frame(struct firing *firing, struct routine_entry *entry,
            (PL_TRIGGER_SLOTS - PL_TG_NAME) * sizeof *slots);
     slots[PL_NEW] = record_of(frame, firing->shape, event->new_row);
     slots[PL_OLD] = record_of(frame, firing->shape, event->old_row);
-    if (event->old_row) slots[PL_TG_OP] = text_of(SQL_TEXT, event->new_row ? "UPDATE" : "DELETE");
+    slots[PL_TG_OP] = text_of(SQL_TEXT, trigger_event_name(event->kind));
 }
 
 /* For pg_trigger_depth. In PostgreSQL a foreign key's action is a trigger too. */
@@ -105,7 +130,7 @@ static enum status run_at_depth(struct pl_frame *frame, unsigned levels) {
 static enum status is_due(struct firing *firing, const struct row_event *event, bool *due,
                           struct sql_error *error) {
     struct pl_frame frame;
-    *due = event->armed->events & kind_of(event);
+    *due = event->armed->events & event->kind;
     if (!*due || !event->armed->condition) return STATUS_OK;
     uint64_t writes_begun = firing->context->writes_begun;
     open_frame(firing, event->armed->condition, event, &frame, error);
@@ -140,6 +165,13 @@ static enum status take_row(struct pl_frame *frame, struct pl_shape shape, struc
 /* *keeps: the function has returned a row, which is copied to `row` unless that is NULL. */
 static enum status fire(struct firing *firing, const struct row_event *event, struct arena *arena,
                         struct sql_datum *row, bool *keeps, struct sql_error *error) {
+    if (!event->armed->function) {
+        struct sql_eval_context eval = firing->eval;
+        eval.arena = arena;
+        *keeps = true;
+        return trigger_update_vector(&eval, firing->table, event->armed->trigger,
+                                     event->old_row ? firing->plan : NULL, row, error);
+    }
     struct pl_frame frame;
     open_frame(firing, event->armed->function, event, &frame, error);
     enum status status = run_at_depth(&frame, 1);
@@ -221,32 +253,42 @@ static bool sets_a_column(const struct sql_plan_write *plan, const TriggerDescri
     return trigger->n_update_of == 0;
 }
 
-static enum status arm(struct sql_trigger_write *dml, struct firing **out,
-                       struct sql_error *error) {
-    const struct sql_table *table = dml->plan->table;
-    if ((*out = dml->state)) return STATUS_OK;
-    struct firing *firing = *out = dml->state =
-        new_firing(dml->context, table, dml->request->memory);
+static enum status arm_triggers(struct firing *firing, struct sql_error *error) {
+    struct sql_context *context = firing->context;
+    const struct sql_table *table = firing->table;
     for (uint32_t i = 0; i < table->trigger_count; i++) {
         const TriggerDescriptor *trigger = table->triggers[i];
-        uint32_t events =
-            trigger->events & ~(sets_a_column(dml->plan, trigger) ? 0U : SQL_ON_UPDATE);
-        if (events == 0 || !strchr(dml->context->is_replica ? "RA" : "OA", trigger->enabled[0]))
+        uint32_t events = trigger->events;
+        if (!firing->plan)
+            events &= SQL_ON_TRUNCATE;
+        else if (!sets_a_column(firing->plan, trigger))
+            events &= ~(uint32_t)SQL_ON_UPDATE;
+        if (events == 0 || !strchr(context->is_replica ? "RA" : "OA", trigger->enabled[0]))
             continue;
         struct armed *armed = &firing->armed[firing->armed_count++];
         armed->trigger = trigger;
         armed->events = events;
-        *(trigger->before ? &firing->before_events : &firing->after_events) |= events;
-        TRY(routine_acquire(dml->context, sql_table_routine(table, trigger->function_id),
-                            &armed->function, error));
+        if (!trigger->per_statement)
+            *(trigger->before ? &firing->before_events : &firing->after_events) |= events;
+        if (trigger->function_id != 0)
+            TRY(routine_acquire(context, sql_table_routine(table, trigger->function_id),
+                                &armed->function, error));
         struct sql_datum args;
         TRY(arm_arguments(firing, armed, &args, error));
         set_variables(armed->variables, table, trigger, args);
         if (trigger->condition[0] == '\0') continue;
-        TRY(trigger_acquire_condition(dml->context, table, trigger, &firing->arena,
-                                      &armed->condition, error));
+        TRY(trigger_acquire_condition(context, table, trigger, &firing->arena, &armed->condition,
+                                      error));
     }
     return STATUS_OK;
+}
+
+static enum status arm(struct sql_trigger_write *dml, struct firing **out,
+                       struct sql_error *error) {
+    if ((*out = dml->state)) return STATUS_OK;
+    *out = dml->state = new_firing(dml->context, dml->plan->table, dml->request->memory);
+    (*out)->plan = dml->plan;
+    return arm_triggers(*out, error);
 }
 
 /* ---- BEFORE ---------------------------------------------------------------------------------- */
@@ -255,10 +297,11 @@ static enum status arm(struct sql_trigger_write *dml, struct firing **out,
 static enum status fire_before(struct firing *firing, const struct sql_datum *old_row,
                                struct sql_datum *new_row, struct arena *arena, bool *keeps,
                                struct sql_error *error) {
+    struct row_event event = event_of_row(old_row, new_row);
     *keeps = true;
     for (uint32_t i = 0; i < firing->armed_count && *keeps; i++) {
-        struct row_event event = {&firing->armed[i], old_row, new_row};
-        bool due = event.armed->trigger->before;
+        event.armed = &firing->armed[i];
+        bool due = event.armed->trigger->before && !event.armed->trigger->per_statement;
         if (due) TRY(is_due(firing, &event, &due, error));
         if (due) TRY(fire(firing, &event, arena, new_row, keeps, error));
     }
@@ -331,19 +374,19 @@ static const struct sql_datum *copy_row(struct firing *firing, const struct sql_
 /* A condition is tested now, so a row that fails it costs no memory. */
 static enum status after(struct sql_trigger_write *dml, const struct sql_datum *old_row,
                          const struct sql_datum *new_row, struct sql_error *error) {
-    struct row_event event = {NULL, old_row, new_row};
+    struct row_event event = event_of_row(old_row, new_row);
     struct firing *firing;
     bool copied = false;
     TRY(arm(dml, &firing, error));
-    if (!(firing->after_events & kind_of(&event))) return STATUS_OK;
+    if (!(firing->after_events & event.kind)) return STATUS_OK;
     for (uint32_t i = 0; i < firing->armed_count; i++) {
         event.armed = &firing->armed[i];
-        bool due = !event.armed->trigger->before;
+        bool due = !event.armed->trigger->before && !event.armed->trigger->per_statement;
         if (due) TRY(is_due(firing, &event, &due, error));
         if (!due) continue;
         if (!copied)
             event = (struct row_event){event.armed, copy_row(firing, old_row),
-                                       copy_row(firing, new_row)};
+                                       copy_row(firing, new_row), event.kind};
         copied = true;
         ARENA_GROW(&firing->arena, firing->queue, firing->queued);
         firing->queue[firing->queued++] = event;
@@ -351,22 +394,88 @@ static enum status after(struct sql_trigger_write *dml, const struct sql_datum *
     return sql_arena_check(&firing->arena, error);
 }
 
+/* ---- statements ------------------------------------------------------------------------------ */
+
+static enum status fire_statement(struct firing *firing, enum sql_row_event kind, bool is_before,
+                                  struct sql_error *error) {
+    for (uint32_t i = 0; i < firing->armed_count; i++) {
+        struct row_event event = {.armed = &firing->armed[i], .kind = kind};
+        const TriggerDescriptor *trigger = event.armed->trigger;
+        bool due = trigger->per_statement && (bool)trigger->before == is_before, ignored;
+        if (due) TRY(is_due(firing, &event, &due, error));
+        if (due) TRY(fire(firing, &event, NULL, NULL, &ignored, error));
+    }
+    return STATUS_OK;
+}
+
+static bool has_statement_trigger(const struct sql_table *table, enum sql_row_event kind) {
+    for (uint32_t i = 0; i < table->trigger_count; i++)
+        if (table->triggers[i]->per_statement && (table->triggers[i]->events & kind)) return true;
+    return false;
+}
+
+static enum status begin_event(struct sql_trigger_write *dml, enum sql_row_event kind,
+                               struct sql_error *error) {
+    struct sql_trigger_log *log = dml->context->frame.trigger_log;
+    const struct sql_table *table = dml->plan->table;
+    struct firing *firing;
+    if (!log || !has_statement_trigger(table, kind)) return STATUS_OK;
+    TRY(arm(dml, &firing, error));
+    struct statement_event *event = log->events;
+    while (event && (event->table_id != table->id || event->kind != kind))
+        event = event->next;
+    bool is_first = !event;
+    if (is_first) {
+        event = ARENA_NEW(&log->arena, struct statement_event);
+        *event = (struct statement_event){table->id, kind, NULL, log->events};
+        log->events = event;
+    }
+    event->last = firing;
+    assert(firing->statement_count < ARRAY_LEN(firing->statements));
+    firing->statements[firing->statement_count++] = event;
+    return is_first ? fire_statement(firing, kind, true, error) : STATUS_OK;
+}
+
+static enum status begin(struct sql_trigger_write *dml, enum sql_plan_kind kind,
+                         struct sql_error *error) {
+    if (kind == SQL_PLAN_DELETE) return begin_event(dml, SQL_ON_DELETE, error);
+    if (kind == SQL_PLAN_INSERT) TRY(begin_event(dml, SQL_ON_INSERT, error));
+    bool updates = kind == SQL_PLAN_UPDATE || (dml->plan->conflict && dml->plan->conflict->update);
+    return updates ? begin_event(dml, SQL_ON_UPDATE, error) : STATUS_OK;
+}
+
+static enum status fire_truncate(struct sql_context *context, const struct sql_table *table,
+                                 bool is_before, struct sql_error *error) {
+    if (!has_statement_trigger(table, SQL_ON_TRUNCATE)) return STATUS_OK;
+    struct firing *firing = new_firing(context, table, &context->memory);
+    enum status status = arm_triggers(firing, error);
+    if (status == STATUS_OK) status = fire_statement(firing, SQL_ON_TRUNCATE, is_before, error);
+    free_firing(firing);
+    return status;
+}
+
 static enum status fire_queued(void *arg, struct sql_error *error) {
     struct firing *firing = arg;
     bool ignored;
     for (size_t i = 0; i < firing->queued; i++)
         TRY(fire(firing, &firing->queue[i], NULL, NULL, &ignored, error));
+    for (uint32_t i = firing->statement_count; i-- > 0;) {
+        const struct statement_event *event = firing->statements[i];
+        if (event->last == firing) TRY(fire_statement(firing, event->kind, false, error));
+    }
     return STATUS_OK;
 }
 
 static void end(struct sql_trigger_write *dml) {
     struct firing *firing = dml->state;
-    if (firing && firing->queued > 0)
+    if (!firing) return;
+    firing->plan = NULL;
+    if (firing->queued > 0 || firing->statement_count > 0)
         sql_references_add_work(
             dml->context,
             (struct sql_queued_work){fire_queued, free_firing, firing, firing->table->schema});
-    else if (firing)
+    else
         free_firing(firing);
 }
 
-const struct sql_trigger_ops trigger_ops = {.before = before, .after = after, .end = end};
+const struct sql_trigger_ops trigger_ops = {before, after, end, begin, fire_truncate};

@@ -717,7 +717,7 @@ SQL_TEST("6", 0, settings_of_postgres_that_are_left_out_are_refused_by_name) {
 
 SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {
     assert_fails("0A000", client, "SELECT jsonb_set('{}', '{a}', '1', create_if_missing => false)");
-    assert_fails("0A000", client, "SELECT (jsonb_each('{}')).*");
+    assert_fails("0A000", client, "SELECT ROW((jsonb_each('{}')).*)");
     assert_fails("0A000", client,
                  "WITH RECURSIVE t (n) AS (SELECT 1) CYCLE n SET c USING p TABLE t");
     assert_fails("22023", client, "SET ROLE app");

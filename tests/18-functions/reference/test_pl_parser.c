@@ -42,6 +42,8 @@ static void write_statement(struct writer *writer, unsigned depth) {
         "execute 'x' into r using a, 2",
         "get diagnostics a = row_count",
         "assert a > 0, 'no'",
+        "r := ((f(a)).y, 2)",
+        "create trigger t after truncate or insert on t for each statement execute function f()",
         "drop function if exists f(int)",
         ("create trigger t before update of a on t for each row when (new.a > 1) execute function "
          "f('x')"),
@@ -151,7 +153,8 @@ TEST("1", 0, what_is_outside_the_subset_is_refused_as_unsupported) {
         "declare a int[]; begin a[1] := 1; end",
         "declare a int[]; begin foreach a slice 1 in array a loop end loop; end",
         "begin create function f(variadic a int[]) returns int language sql as ''; end",
-        "begin create trigger t after insert on t execute function f(); end",
+        ("begin create trigger t after insert on t referencing new table n execute function f(); "
+         "end"),
         "begin create trigger t instead of insert on v for each row execute function f(); end",
         ("begin create constraint trigger t after insert on t for each row execute function f(); "
          "end")};

@@ -1,0 +1,72 @@
+"""Rows as values, statement triggers and user-defined aggregates: their limits and their feature level."""
+import struct
+
+from cairntest import pgwire
+from cairntest.check import equal, test
+from cairntest.processes import Cluster
+
+SCHEMA = """CREATE TABLE t (a int, x text, words tsvector); INSERT INTO t VALUES (1, 'one');
+    CREATE FUNCTION pair(OUT x int, OUT y int) LANGUAGE sql AS 'SELECT 1, 2';
+    CREATE FUNCTION one() RETURNS t LANGUAGE sql AS 'TABLE t';
+    CREATE FUNCTION plus(int, int) RETURNS int LANGUAGE sql STRICT AS 'SELECT $1 + $2';
+    CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'"""
+
+
+def error_of(run, *arguments):
+    try:
+        run(*arguments)
+    except pgwire.PgError as error:
+        return error
+    raise AssertionError(f"{arguments} succeeded")
+
+
+@test
+def text_never_poses_as_a_row():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA)
+        equal("(1,one,)", sql.query("SELECT t FROM t").value)
+        for statement in [
+                "SELECT t FROM t ORDER BY 1", "SELECT DISTINCT t FROM t", "SELECT pair() GROUP BY 1",
+                "SELECT DISTINCT ON (1) t FROM t", "SELECT (SELECT pair())", "SELECT * FROM (SELECT t FROM t) s",
+                "SELECT pair() UNION SELECT pair()", "SELECT length(pair())", "SELECT t < t FROM t",
+                "SELECT json_each('{}'), generate_series(1, 2)", "SELECT generate_series(1, 2), json_each('{}')",
+                "CREATE VIEW v AS SELECT pair()", "CREATE VIEW v AS SELECT (one()).*",
+                "CREATE TABLE u AS SELECT t FROM t", "INSERT INTO t (x) SELECT pair()",
+                "COPY (SELECT pair()) TO STDOUT (FORMAT binary)", "ALTER TABLE t ADD CHECK (t IS NOT NULL)",
+                "ALTER TABLE t ALTER a SET DEFAULT (pair()).y",
+                "DO 'DECLARE r record; BEGIN SELECT pair() INTO r; END'",
+                "DO $$BEGIN EXECUTE 'SELECT to_json($1)' USING pair(); END$$"]:
+            equal("0A000", error_of(sql.run, statement).sqlstate, statement)
+        sql.prepare("row", "SELECT pair()")
+        binary = pgwire.message(b"B", b"\0row\0" + struct.pack("!4H", 0, 0, 1, 1))
+        sql.send(binary + pgwire.message(b"S"))
+        equal("0A000", error_of(sql._answers, None).sqlstate)
+
+
+@test
+def gist_is_an_inverted_index_and_only_for_a_tsvector():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA)
+        sql.run("CREATE INDEX i ON t USING gist (words)")
+        equal(['substituting access method "gin" for "gist"'], [notice["M"] for notice in sql.notices])
+        equal("CREATE INDEX i ON public.t USING gin (words)", sql.query("SELECT pg_get_indexdef('i'::regclass)").value)
+        for columns in "a", "words, a", "x gist_trgm_ops":
+            equal("0A000", error_of(sql.run, f"CREATE INDEX ON t USING gist ({columns})").sqlstate, columns)
+
+
+@test
+def new_forms_wait_for_feature_level_7():
+    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA)
+        values = ["t IS NULL", "(a, x) IS NULL", "t::text", "(t).x", "(t).a", "(pair()).x", "(pair()).*",
+                  "ROW(t.*) = ROW(t.*)"]
+        for statement in [f"CREATE VIEW v AS SELECT {value} FROM t" for value in values] + [
+                "CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION skip()",
+                "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (OLD <> NEW) EXECUTE FUNCTION skip()",
+                "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger()"]:
+            error = error_of(sql.run, statement)
+            equal(("0A000", True), (error.sqlstate, "feature level 7" in str(error)), statement)
+        sql.run("""CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW
+            WHEN (ROW(OLD.*) IS NOT DISTINCT FROM ROW(NEW.*) OR NEW IS NULL) EXECUTE FUNCTION skip()""")
+        equal(0, len(sql.query("UPDATE t SET a = 1 RETURNING a").rows))
+        equal("2", sql.query("UPDATE t SET a = 2 RETURNING a").value)
