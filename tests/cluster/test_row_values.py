@@ -61,6 +61,7 @@ def new_forms_wait_for_feature_level_7():
         values = ["t IS NULL", "(a, x) IS NULL", "t::text", "(t).x", "(t).a", "(pair()).x", "(pair()).*",
                   "ROW(t.*) = ROW(t.*)"]
         for statement in [f"CREATE VIEW v AS SELECT {value} FROM t" for value in values] + [
+                "CREATE AGGREGATE total(int) (SFUNC = plus, STYPE = int)",
                 "CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION skip()",
                 "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (OLD <> NEW) EXECUTE FUNCTION skip()",
                 "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger()"]:
@@ -70,3 +71,16 @@ def new_forms_wait_for_feature_level_7():
             WHEN (ROW(OLD.*) IS NOT DISTINCT FROM ROW(NEW.*) OR NEW IS NULL) EXECUTE FUNCTION skip()""")
         equal(0, len(sql.query("UPDATE t SET a = 1 RETURNING a").rows))
         equal("2", sql.query("UPDATE t SET a = 2 RETURNING a").value)
+
+
+@test
+def an_aggregate_follows_a_function_that_another_node_replaces():
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as admin, cluster[2].connect() as user:
+        admin.run(f"{SCHEMA}; CREATE AGGREGATE total(int) (SFUNC = plus, STYPE = int, INITCOND = 10)")
+        user.prepare("total", "SELECT total(a) FROM t")
+        equal("11", user.execute("total").value)
+        admin.run("CREATE OR REPLACE FUNCTION plus(int, int) RETURNS int LANGUAGE sql AS 'SELECT $1 - $2'")
+        equal("9", user.execute("total").value)
+        for arguments, more in ("*", ""), ("int, int", ""), ("int[]", ""), ("int", ", COMBINEFUNC = plus"):
+            statement = f"CREATE AGGREGATE g({arguments}) (SFUNC = plus, STYPE = int{more})"
+            equal("0A000", error_of(admin.run, statement).sqlstate, statement)

@@ -60,16 +60,21 @@ static enum sql_effects prove(const struct binder *binder, const RoutineDescript
     return sql_routine_prover(objects, routine, table, trigger);
 }
 
+void bind_effects_of_routine(struct binder *binder, const RoutineDescriptor *routine) {
+    bool is_volatile = routine->volatility == SQL_VOLATILE;
+    enum sql_effects level =
+        is_volatile ? SQL_EFFECTS_INTERLEAVED : prove(binder, routine, NULL, NULL);
+    binder->calls_volatile_routine |= is_volatile;
+    raise_level(binder, level == SQL_EFFECTS_BATCHED ? SQL_EFFECTS_ROW_BY_ROW : level);
+}
+
 void bind_effects_of_call(struct binder *binder, const struct sql_expr *call) {
     if (call->kind != SQL_EXPR_CALL) return;
     bool is_volatile = call->call.function->volatility == SQL_VOLATILE;
     const RoutineDescriptor *routine = sql_expr_routine(call);
     binder->fickle_calls += is_volatile;
     if (routine) {
-        enum sql_effects level =
-            is_volatile ? SQL_EFFECTS_INTERLEAVED : prove(binder, routine, NULL, NULL);
-        binder->calls_volatile_routine |= is_volatile;
-        raise_level(binder, level == SQL_EFFECTS_BATCHED ? SQL_EFFECTS_ROW_BY_ROW : level);
+        bind_effects_of_routine(binder, routine);
     } else if (is_volatile && calls(call, " nextval currval lastval ")) {
         binder->effects.nextval_calls += calls(call, " nextval ");
         use_sequence(binder, sequence_use_of(call));

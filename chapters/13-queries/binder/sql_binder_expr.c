@@ -199,7 +199,7 @@ static enum status bind_leaf(struct binder *binder, const struct ast_expr *expr,
                                  "%s.* is not supported here", expr->table);
         if (expr->table) return bind_column(binder, expr, out);
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "whole rows are supported only in JSON functions");
+                                "a whole row is not supported here");
     default:
         SQL_EXPECT(expr->kind == AST_DEFAULT, binder->error);
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_SYNTAX_ERROR,
@@ -334,6 +334,8 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
     TRY(bind_find_call(binder, expr, name, args, options, out));
+    if (sql_expr_routine(*out) && sql_expr_routine(*out)->aggregate)
+        return bind_user_aggregate(binder, expr, options, first_slot, *out);
     bind_effects_of_call(binder, *out);
     if (options.over) return bind_over(binder, expr, out);
     if (is_aggregate(expr) && (*out)->kind == SQL_EXPR_AGGREGATE) {

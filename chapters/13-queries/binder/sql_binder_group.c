@@ -262,13 +262,17 @@ enum status bind_place_aggregate(struct binder *binder, struct block *block, uin
     return bind_check_count(binder, ++binder->gather_count, "aggregates and window functions");
 }
 
-/* An argument as it was written, without the cast that sql_build_json_names adds. */
-static struct sql_expr *written_argument(const struct sql_expr *aggregate, uint32_t number) {
+/* An argument as it was written, without the cast that sql_build_json_names adds, or the cast to
+ * the input type of a user-defined aggregate, for which array_agg collects the values. */
+static struct sql_expr *written_argument(const struct ast_expr *call,
+                                         const struct sql_expr *aggregate, uint32_t number) {
     struct sql_expr *arg = aggregate->args[number];
     bool makes_json = aggregate->type == SQL_JSON || aggregate->type == SQL_JSONB;
     bool is_name = arg->kind == SQL_EXPR_CAST && sql_type_has_names(arg->args[0]->type) &&
                    arg->position == arg->args[0]->position;
-    return makes_json && is_name ? arg->args[0] : arg;
+    bool is_input = arg->kind == SQL_EXPR_CAST && strcmp(call->name, "array_agg") != 0 &&
+                    strcmp(aggregate->aggregate.aggregate->name, "array_agg") == 0;
+    return (makes_json && is_name) || is_input ? arg->args[0] : arg;
 }
 
 enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
@@ -289,7 +293,7 @@ enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
         bool argument = !aggregate->aggregate.distinct;
         for (uint32_t a = 0; a < aggregate->arg_count; a++)
             argument |= is_same(binder, aggregate->args[a], by[i]) ||
-                        is_same(binder, written_argument(aggregate, a), by[i]);
+                        is_same(binder, written_argument(call, aggregate, a), by[i]);
         if (!argument) {
             return sql_error_set_at(binder->error, by[i]->position,
                                     SQLSTATE_INVALID_COLUMN_REFERENCE,

@@ -243,6 +243,11 @@ enum status bind_qualify_uuid_calls(struct arena *arena, const struct sql_table 
 /* A column, a parameter or a variable. */
 enum status bind_name(struct binder *binder, const struct ast_expr *name,
                       struct sql_expr **out) MUST_CHECK;
+/* sql_binder_aggregate.c: completes `fold`, the call of a user-defined aggregate that was bound as
+ * if it were a function. `first_slot` is as in bind_place_aggregate. */
+enum status bind_user_aggregate(struct binder *binder, const struct ast_expr *call,
+                                struct sql_call_options options, uint32_t first_slot,
+                                struct sql_expr *fold) MUST_CHECK;
 /* The last argument of a stored function's call. */
 struct sql_expr *bind_definition_argument(struct binder *binder, const RoutineDescriptor *routine);
 /* The fields of the record variable `r` or `r.*`, as an AST_ROW. NULL if it is something else. */
@@ -488,6 +493,7 @@ enum status bind_param(struct binder *binder, const struct ast_expr *param,
 
 /* Records a call. Any other node is ignored. */
 void bind_effects_of_call(struct binder *binder, const struct sql_expr *call);
+void bind_effects_of_routine(struct binder *binder, const RoutineDescriptor *routine);
 /* Records the calls in an expression that another binder has bound. */
 void bind_effects_of_rule(struct binder *binder, const struct sql_expr *expr);
 /* Records the calls of the table's triggers, checks and generated columns for such a write. */

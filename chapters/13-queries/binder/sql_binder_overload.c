@@ -327,7 +327,7 @@ static enum status build_stored(struct binder *binder, const struct ast_expr *ca
                                 struct sql_expr **out) {
     if (call->of_procedure != (bool)winner.routine->procedure)
         return bind_refuse_call(binder, call, args, CALL_OF_OTHER_CLASS);
-    if (aggregate_clause(call))
+    if (aggregate_clause(call) && !winner.routine->aggregate)
         return sql_error_set_at(binder->error, call->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                 "%s specified, but %s is not an aggregate function",
                                 aggregate_clause(call), call->name);

@@ -484,9 +484,8 @@ static enum status bind_scalar_here(struct binder *binder, const struct ast_expr
     struct scope_column column = {0};
     TRY(find_relation(binder, star, &column.relation));
     if (!relation_at(binder, column.relation)->scalar)
-        return sql_error_set_at(
-            binder->error, star->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-            "whole rows are supported only in JSON functions, without DISTINCT");
+        return sql_error_set_at(binder->error, star->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "a whole row is not supported here");
     *out = scope_column_expr(binder, &column, star->position);
     return STATUS_OK;
 }

@@ -159,6 +159,12 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
         buf_append_string(out, bare[i]);
         return;
     }
+    if (strcmp(name, "RECORD_TEXT") == 0) {
+        buf_append_string(out, "(ROW(");
+        print_list(expr, true, ", ", scope, out);
+        buf_append_string(out, "))::text");
+        return;
+    }
     bool array = strcmp(name, "ARRAY") == 0;
     if (expr->call.function->is_hidden) buf_append_string(out, "pg_catalog.");
     if (!array) sql_put_identifier(out, name);

@@ -189,6 +189,13 @@ static void collect_owner(struct collector *c) {
         add(c, sql_whole(sequence->owner_id), SQL_DEPENDS_AUTO);
 }
 
+static void collect_aggregate(struct collector *c, const AggregateDescriptor *aggregate) {
+    add_type(c, sql_routine_type(aggregate->state_oid));
+    for (size_t i = 0; i < aggregate->n_functions; i++)
+        if (aggregate->functions[i]->id != 0)
+            add(c, sql_whole(aggregate->functions[i]->id), SQL_DEPENDS_NORMAL);
+}
+
 /* The one place that knows where a descriptor refers to others. */
 static enum status collect(struct collector *c) {
     const struct sql_table *table = c->table;
@@ -206,6 +213,7 @@ static enum status collect(struct collector *c) {
         if (routine->result_table != 0)
             add(c, sql_whole(routine->result_table), SQL_DEPENDS_NORMAL);
         add_objects(c, routine->uses, routine->n_uses, SQL_DEPENDS_WEAK);
+        if (routine->aggregate) collect_aggregate(c, routine->aggregate);
     }
     for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
         const struct sql_table_column *column = &table->columns[i];

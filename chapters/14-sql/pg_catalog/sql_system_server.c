@@ -94,14 +94,14 @@ static const struct system_table tables[] = {
      list_tablespaces},
     {2609, "pg_description", "objoid oid, classoid, objsubid int4, description text",
      list_descriptions},
-    /* Always empty. */
     {2600, "pg_aggregate",
-     "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, aggfinalfn, "
-     "aggcombinefn, aggserialfn, aggdeserialfn, aggmtransfn, aggminvtransfn, aggmfinalfn, "
-     "aggfinalextra bool, aggmfinalextra, aggfinalmodify char, aggmfinalmodify, aggsortop oid, "
-     "aggtranstype, aggtransspace int4, aggmtranstype oid, aggmtransspace int4, agginitval text, "
-     "aggminitval",
-     NULL},
+     "aggfnoid regproc, aggkind char=n, aggnumdirectargs int2=0, aggtransfn regproc, aggfinalfn, "
+     "aggcombinefn=0, aggserialfn=0, aggdeserialfn=0, aggmtransfn=0, aggminvtransfn=0, "
+     "aggmfinalfn=0, aggfinalextra bool=f, aggmfinalextra=f, aggfinalmodify char=r, "
+     "aggmfinalmodify=r, aggsortop oid=0, aggtranstype, aggtransspace int4=0, aggmtranstype oid=0, "
+     "aggmtransspace int4=0, agginitval text, aggminitval=NULL",
+     system_list_nothing},
+    /* Always empty. */
     {2602, "pg_amop",
      "oid oid, amopfamily, amoplefttype, amoprighttype, amopstrategy int2, amoppurpose char, "
      "amopopr oid, amopmethod, amopsortfamily",

@@ -139,7 +139,10 @@ enum status pl_return_query(struct pl_frame *frame, const struct pl_statement *s
     bool is_set = routine_of(frame)->returns_set;
     struct routine_rows rows = {
         .arena = &frame->scratch, .keep = is_set ? UINT64_MAX : 1, .limit = is_set ? 0 : 1};
-    TRY(pl_run_query(frame, statement, &rows));
+    struct pl_statement query = *statement;
+    if (!routine_of(frame)->plpgsql && routine_of(frame)->n_columns > 1 && query.query->fields)
+        query.query = query.query->fields; /* SELECT f() returns the row of f */
+    TRY(pl_run_query(frame, &query, &rows));
     TRY(check_shape(frame, pl_shape_of(rows.columns, rows.column_count),
                     "structure of query does not match function result type"));
     for (uint64_t i = 0; i < rows.count && i < rows.keep; i++)

@@ -318,11 +318,13 @@ void routine_open_frame(struct pl_frame *frame, struct routine_entry *entry,
     pass_arguments(frame, NULL);
 }
 
-static enum status call_entry(struct sql_context *context, struct routine_entry *entry,
-                              const struct sql_eval_context *eval, const struct sql_datum *args,
-                              struct sql_datum *out, struct sql_error *error) {
+enum status routine_call_entry(struct sql_context *context, struct routine_entry *entry,
+                               const struct sql_eval_context *eval, const struct sql_datum *args,
+                               struct sql_datum *out, struct sql_error *error) {
     const struct pl_program *program = &entry->function.program;
     struct pl_frame frame;
+    if (program->routine->aggregate)
+        return aggregate_fold(context, program->routine, eval, args, out, error);
     if (program->result == PL_TRIGGER_ROW)
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "trigger functions can only be called as triggers");
@@ -344,7 +346,9 @@ static enum status check_execute(struct sql_context *context, struct routine_ent
                                  struct sql_error *error) {
     if (entry->allowed_role == context->identity.role && entry->allowed_epoch == context->epoch)
         return STATUS_OK;
-    TRY(sql_access_check_call(context, entry->function.program.routine, error));
+    const RoutineDescriptor *routine = entry->function.program.routine;
+    TRY(sql_access_check_call(context, routine, error));
+    if (routine->aggregate) TRY(aggregate_check_owner(context, routine, error));
     entry->allowed_role = context->identity.role;
     entry->allowed_epoch = context->epoch;
     return STATUS_OK;
@@ -359,7 +363,7 @@ static enum status interpret(struct sql_eval_context *eval, const struct sql_dat
     enum status status = context ? find_cached(context, packed, &entry, error)
                                  : parse(NULL, packed, eval->arena->budget, &entry, error);
     if (status == STATUS_OK && context) status = check_execute(context, entry, error);
-    if (status == STATUS_OK) status = call_entry(context, entry, eval, args, out, error);
+    if (status == STATUS_OK) status = routine_call_entry(context, entry, eval, args, out, error);
     routine_release(entry);
     return status;
 }
@@ -443,7 +447,8 @@ enum status routine_run_block(struct sql_context *context, const char *body, str
     block.plpgsql = true;
     pack(&block, &packed);
     enum status status = parse(context, buf_slice(&packed), arena->budget, &entry, error);
-    if (status == STATUS_OK) status = call_entry(context, entry, &eval, NULL, &ignored, error);
+    if (status == STATUS_OK)
+        status = routine_call_entry(context, entry, &eval, NULL, &ignored, error);
     routine_release(entry);
     buf_deinit(&packed);
     return status;

@@ -52,9 +52,25 @@ void routine_open_frame(struct pl_frame *frame, struct routine_entry *entry,
                         struct sql_context *context, struct arena *arena, struct sql_error *error);
 /* pl_run, as the function's definition asks. 54001 beyond ROUTINE_DEPTH_MAX. */
 enum status routine_run(struct pl_frame *frame) MUST_CHECK;
+/* Calls a scalar function, without checking EXECUTE or STRICT. The caller sets out->type. */
+enum status routine_call_entry(struct sql_context *context, struct routine_entry *entry,
+                               const struct sql_eval_context *eval, const struct sql_datum *args,
+                               struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 /* Runs the body of a DO. */
 enum status routine_run_block(struct sql_context *context, const char *body, struct arena *arena,
                               struct sql_error *error) MUST_CHECK;
+
+/* aggregate_fold.c. `routine` is that of a bound call, and `values` an array, or NULL if the group
+ * is empty. Results live in eval->arena. */
+enum status aggregate_fold(struct sql_context *context, const RoutineDescriptor *routine,
+                           const struct sql_eval_context *eval, const struct sql_datum *values,
+                           struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+enum status aggregate_initial_state(const struct sql_eval_context *eval,
+                                    const AggregateDescriptor *aggregate, struct sql_datum *out,
+                                    struct sql_error *error) MUST_CHECK;
+/* 42501 unless the aggregate's owner has EXECUTE on its functions. The caller need not. */
+enum status aggregate_check_owner(struct sql_context *context, const RoutineDescriptor *routine,
+                                  struct sql_error *error) MUST_CHECK;
 
 /* Members of the plug-in (sql_plugin.h). */
 void *routine_start(struct sql_server *server);

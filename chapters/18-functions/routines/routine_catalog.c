@@ -11,7 +11,7 @@
 #include "sql_plugin_api.h"
 #include "trigger.h"
 
-enum { OID_PG_TRIGGER = 2620, OID_SQL = 14, OID_PLPGSQL = 13599 };
+enum { OID_PG_TRIGGER = 2620, OID_INTERNAL = 12, OID_SQL = 14, OID_PLPGSQL = 13599 };
 enum { TYPE_ROW = 1 << 0, TYPE_BEFORE = 1 << 1 }; /* in tgtype */
 
 /* The events of the SQL standard, in the order in which they are printed. */
@@ -224,10 +224,14 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     const char *type_list = take_text(system, &types), *default_list = take_text(system, &values);
     ROW(rows, number(sql_table_oid(descriptor->id)), text(routine->name),
         number(system_schema_oid(system, routine->schema)), number(sql_acl_owner(&descriptor->acl)),
-        number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100),
-        sql_datum_float(routine->returns_set ? 1000 : 0), number(0),
-        text(routine->procedure ? "p" : "f"), truth(routine->security_definer),
-        truth(routine->strict), truth(routine->returns_set),
+        number(routine->aggregate ? OID_INTERNAL
+               : routine->plpgsql ? OID_PLPGSQL
+                                  : OID_SQL),
+        sql_datum_float(100), sql_datum_float(routine->returns_set ? 1000 : 0), number(0),
+        text(routine->aggregate   ? "a"
+             : routine->procedure ? "p"
+                                  : "f"),
+        truth(routine->security_definer), truth(routine->strict), truth(routine->returns_set),
         text(volatilities[routine->volatility]), text(routine->parallel),
         number((int64_t)routine->n_args), number(defaults), number(result_oid(system, routine)),
         text(type_list), text(all_list), text(mode_list), text(named ? name_list : NULL),
@@ -235,6 +239,19 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
         text(routine->bound_body ? return_clause(system, routine) : NULL),
         text(routine->n_settings > 0 ? setting_list : NULL),
         system_acl_text(system->context, &descriptor->acl, &system->arena));
+}
+
+static void add_aggregate(struct system_rows *rows, const struct sql_table *descriptor) {
+    const AggregateDescriptor *aggregate = descriptor->routines[0]->aggregate;
+    uint32_t oids[2] = {0};
+    if (!aggregate) return;
+    for (size_t i = 0; i < aggregate->n_functions && i < ARRAY_LEN(oids); i++) {
+        const AggregateFunction *function = aggregate->functions[i];
+        oids[i] = function->id != 0 ? sql_table_oid(function->id)
+                                    : system_function_oid(function->builtin);
+    }
+    ROW(rows, number(sql_table_oid(descriptor->id)), number(oids[0]), number(oids[1]),
+        number(aggregate->state_oid), text(aggregate->has_initial ? aggregate->initial : NULL));
 }
 
 /* What information_schema says of a type. */
@@ -282,10 +299,11 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
     if (row) type = (struct standard_type){"USER-DEFINED", row->table->schema, row->name};
     if (routine->procedure) type = (struct standard_type){0};
     ROW(rows, text(database), text(routine->schema), text(specific_name(rows->system, descriptor)),
-        text(database), text(routine->schema), text(routine->name), text(keyword_of(routine)),
-        text(type.data_type), text(routine->procedure ? NULL : database), text(type.udt_schema),
-        text(type.udt_name), text(routine->plpgsql ? "EXTERNAL" : "SQL"),
-        text(owned ? routine->body : NULL), text(routine->plpgsql ? "PLPGSQL" : "SQL"),
+        text(database), text(routine->schema), text(routine->name),
+        text(routine->aggregate ? NULL : keyword_of(routine)), text(type.data_type),
+        text(routine->procedure ? NULL : database), text(type.udt_schema), text(type.udt_name),
+        text(routine->plpgsql ? "EXTERNAL" : "SQL"), text(owned ? routine->body : NULL),
+        text(routine->plpgsql ? "PLPGSQL" : "SQL"),
         text(routine->volatility == SQL_IMMUTABLE ? "YES" : "NO"),
         text(routine->procedure ? NULL
              : routine->strict  ? "YES"
@@ -374,7 +392,8 @@ void routine_list_rows(struct system_rows *rows) {
     } tables[] = {
         {"pg_proc", add_function, NULL},          {"routines", add_standard_function, NULL},
         {"parameters", add_parameters, NULL},     {"pg_trigger", NULL, add_trigger},
-        {"triggers", NULL, add_standard_trigger}, {"pg_description", NULL, add_trigger_comment}};
+        {"triggers", NULL, add_standard_trigger}, {"pg_description", NULL, add_trigger_comment},
+        {"pg_aggregate", add_aggregate, NULL}};
     const struct sql_system *system = rows->system;
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         if (strcmp(rows->table->name, tables[t].name) != 0) continue;
@@ -458,6 +477,12 @@ enum status routine_answer(struct sql_context *context, enum sql_question questi
                    (question == SQL_ASK_NAME && args[0].type == SQL_REGPROC);
     if (!is_ours || args[0].integer <= SQL_USER_TYPES) return STATUS_NOT_FOUND;
     TRY(system_about(context, (uint32_t)args[0].integer, &system, error));
+    for (size_t i = 0; question == SQL_ASK_FUNCTION && i < system->function_count; i++) {
+        const RoutineDescriptor *routine = system->functions[i]->routines[0];
+        if (routine->aggregate && sql_table_oid(routine->id) == args[0].integer)
+            return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE,
+                                 "\"%s\" is an aggregate function", routine->name);
+    }
     bool pretty = arg_count > 1 && args[1].type == SQL_BOOL && !args[1].is_null && args[1].boolean;
     const char *answer = about(system, question, (uint32_t)args[0].integer, pretty);
     TRY(system_check_calls(system, error));

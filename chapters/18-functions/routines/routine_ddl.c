@@ -1,4 +1,4 @@
-/* routine_ddl.c - DO, and CREATE, ALTER, DROP and COMMENT ON a function or procedure.
+/* routine_ddl.c - DO, and CREATE, ALTER, DROP and COMMENT ON a function, procedure or aggregate.
  *
  * A change of a function also stores the tables that hold a copy of it (sql_dependencies.h), in
  * the same transaction. */
@@ -88,6 +88,7 @@ static enum status check_result_variable(struct ddl *ddl, const RoutineDescripto
 static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     const struct ast_function *tree = tree_of(ddl);
     struct pl_program program;
+    if (routine->aggregate) return STATUS_OK;
     if (routine->procedure && (tree->volatility != AST_NOT_WRITTEN ||
                                tree->strict != AST_NOT_WRITTEN || tree->parallel || tree->has_rows))
         return ROUTINE_INVALID(ddl, "invalid attribute in procedure definition");
@@ -239,20 +240,26 @@ static enum status replace(struct ddl *ddl, const struct sql_table *descriptor,
     return store(ddl, descriptor, routine);
 }
 
-static enum status create_function(struct ddl *ddl) {
-    const struct ast_function *tree = tree_of(ddl);
-    RoutineDescriptor routine = ROUTINE_DESCRIPTOR__INIT;
-    const struct sql_table *existing;
+static enum status define_function(struct ddl *ddl, const struct ast_function *tree,
+                                   RoutineDescriptor *routine) {
     TRY(ddl_require_level(ddl, FEATURE_LEVEL_3, "CREATE FUNCTION"));
     if (!tree->language || !tree->body)
         return ROUTINE_INVALID(ddl, "no %s specified",
                                tree->language ? "function body" : "language");
     TRY(check_language(tree->language, true, ddl->error));
-    routine.plpgsql = strcmp(tree->language, "plpgsql") == 0;
-    routine.body = routine_text(ddl, tree->body);
-    routine.parallel = routine_text(ddl, "u");
-    routine.volatility = SQL_VOLATILE;
-    TRY(routine_bind_signature(ddl, tree, &routine));
+    routine->plpgsql = strcmp(tree->language, "plpgsql") == 0;
+    routine->body = routine_text(ddl, tree->body);
+    routine->parallel = routine_text(ddl, "u");
+    routine->volatility = SQL_VOLATILE;
+    return routine_bind_signature(ddl, tree, routine);
+}
+
+static enum status create_function(struct ddl *ddl) {
+    const struct ast_function *tree = tree_of(ddl);
+    RoutineDescriptor routine = ROUTINE_DESCRIPTOR__INIT;
+    const struct sql_table *existing;
+    TRY(tree->class == AST_ONLY_AGGREGATE ? aggregate_define(ddl, tree, &routine)
+                                          : define_function(ddl, tree, &routine));
     enum status status = place(ddl, &tree->functions->name, &routine, &existing);
     if (status != STATUS_NOT_FOUND)
         return status == STATUS_OK ? replace(ddl, existing, &routine) : status;
@@ -269,6 +276,12 @@ static enum status create_function(struct ddl *ddl) {
 static enum status find_owned(struct ddl *ddl, const struct sql_table **out) {
     TRY(routine_find(ddl, tree_of(ddl)->functions, false, out));
     return routine_require_owner(ddl, *out);
+}
+
+static enum status refuse_aggregate(struct ddl *ddl, const RoutineDescriptor *routine) {
+    if (!routine->aggregate) return STATUS_OK;
+    return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an aggregate function",
+                         routine->name);
 }
 
 static enum status alter_function(struct ddl *ddl) {
@@ -289,6 +302,7 @@ static enum status alter_function(struct ddl *ddl) {
         moved->routines[0]->slot = routine.slot;
         return ddl_rename(ddl, moved, tree->new_name.schema, tree->new_name.name);
     }
+    TRY(refuse_aggregate(ddl, &routine));
     TRY(complete(ddl, &routine));
     return store(ddl, descriptor, &routine);
 }
@@ -300,8 +314,7 @@ static void tell_missing(struct ddl *ddl, const struct ast_signature *signature)
             args = arena_printf(ddl->arena, "%s%s%s", args, args[0] ? "," : "",
                                 signature->args[i].type->name);
     ddl_notice(ddl, "00000", "%s %s(%s) does not exist, skipping",
-               sql_routine_noun(signature->class == AST_ONLY_PROCEDURE), signature->name.name,
-               args);
+               routine_class_noun(signature->class), signature->name.name, args);
 }
 
 static enum status drop_functions(struct ddl *ddl) {
@@ -316,6 +329,7 @@ static enum status drop_functions(struct ddl *ddl) {
         }
         TRY(status);
         TRY(routine_require_owner(ddl, descriptor));
+        if (tree->class == AST_ONLY_FUNCTION) TRY(refuse_aggregate(ddl, descriptor->routines[0]));
         ids.items[ids.count++] = descriptor->id;
     }
     return ids.count > 0 ? ddl_drop_ids(ddl, ids, tree->cascade) : STATUS_OK;
@@ -343,7 +357,10 @@ static const char *tag_of(const struct ast_statement *statement) {
     bool drops = statement->plugin.row == &routine_drop;
     if (tree->class == AST_ONLY_FUNCTION) return NULL;
     if (tree->class == AST_ANY_ROUTINE) return drops ? "DROP ROUTINE" : "ALTER ROUTINE";
-    if (statement->plugin.row == &routine_create) return "CREATE PROCEDURE";
+    bool creates = statement->plugin.row == &routine_create;
+    if (tree->class == AST_ONLY_AGGREGATE)
+        return creates ? "CREATE AGGREGATE" : drops ? "DROP AGGREGATE" : "ALTER AGGREGATE";
+    if (creates) return "CREATE PROCEDURE";
     return drops ? "DROP PROCEDURE" : "ALTER PROCEDURE";
 }
 

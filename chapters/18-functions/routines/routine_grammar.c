@@ -46,6 +46,16 @@ static const char *string(struct parser *parser) {
     return text;
 }
 
+/* A number, a string or a word. */
+static const char *constant_text(struct parser *parser) {
+    const struct sql_token token = *parser_peek(parser, 0);
+    bool is_number = token.kind == TOKEN_INTEGER || token.kind == TOKEN_NUMERIC;
+    if (is_number) parser_advance(parser);
+    return is_number                    ? arena_string(parser->arena, token.source)
+           : token.kind == TOKEN_STRING ? string(parser)
+                                        : parser_label(parser);
+}
+
 /* For looking ahead: a copy whose errors nobody sees. */
 static struct parser probe_of(const struct parser *parser, struct sql_error *ignored) {
     struct parser probe = *parser;
@@ -109,6 +119,9 @@ static struct ast_argument argument(struct parser *parser) {
 static void add_signature(struct parser *parser, struct ast_function *function) {
     struct ast_signature parsed = {.name = parser_relation(parser), .class = function->class};
     parsed.has_args = parser_accept_self(parser, '(');
+    if (function->class == AST_ONLY_AGGREGATE &&
+        (parser_at_operator(parser, "*") || at(parser, " order basetype sfunc stype ")))
+        parser_refuse(parser, parser_position(parser), "this form of an aggregate is");
     while (parsed.has_args && !parser_failed(parser) && !parser_accept_self(parser, ')')) {
         if (parsed.arg_count > 0) parser_expect_self(parser, ',');
         struct ast_argument next = argument(parser);
@@ -149,6 +162,11 @@ static bool null_option(struct parser *parser, struct ast_function *function) {
     return true;
 }
 
+static void parallel_mode(struct parser *parser, struct ast_function *function) {
+    function->parallel = at(parser, " safe ") ? "s" : at(parser, " unsafe ") ? "u" : "r";
+    expect(parser, " safe unsafe restricted ");
+}
+
 /* Of CREATE and ALTER. False if there is none here. */
 static bool function_option(struct parser *parser, struct ast_function *function) {
     if (function->class == AST_ONLY_PROCEDURE && at(parser, " window support leakproof not cost "))
@@ -165,8 +183,7 @@ static bool function_option(struct parser *parser, struct ast_function *function
         set_once(parser, &function->security_definer, at(parser, " definer "));
         expect(parser, " definer invoker ");
     } else if (take(parser, " parallel ")) {
-        function->parallel = at(parser, " safe ") ? "s" : at(parser, " unsafe ") ? "u" : "r";
-        expect(parser, " safe unsafe restricted ");
+        parallel_mode(parser, function);
     } else if (at(parser, " cost rows ")) {
         function->has_rows |= at(parser, " rows ");
         parser_advance(parser);
@@ -280,6 +297,43 @@ static void do_block(struct parser *parser, struct ast_function *block) {
     if (!block->language) (void)language(parser, block);
 }
 
+/* ---- aggregates ------------------------------------------------------------------------------ */
+
+static void aggregate_option(struct parser *parser, struct ast_function *aggregate) {
+    int position = parser_position(parser);
+    const char *name = parser_label(parser);
+    if (!parser_accept_operator(parser, "=") && !parser_at_self(parser, ',') &&
+        !parser_at_self(parser, ')'))
+        parser_syntax_error(parser);
+    if (parser_failed(parser)) return;
+    if (strcmp(name, "sfunc") == 0) {
+        aggregate->transition = parser_relation(parser);
+    } else if (strcmp(name, "finalfunc") == 0) {
+        aggregate->final = parser_relation(parser);
+    } else if (strcmp(name, "stype") == 0) {
+        argument_type(parser, &aggregate->result);
+    } else if (strcmp(name, "initcond") == 0) {
+        const char *sign = parser_accept_operator(parser, "-") ? "-" : "";
+        const char *value = constant_text(parser);
+        if (!parser_failed(parser))
+            aggregate->initial = arena_printf(parser->arena, "%s%s", sign, value);
+    } else if (strcmp(name, "parallel") == 0) {
+        parallel_mode(parser, aggregate);
+    } else {
+        parser_refuse(parser, position,
+                      arena_printf(parser->arena, "aggregate attribute \"%s\" is", name));
+    }
+}
+
+static void create_aggregate(struct parser *parser, struct ast_function *aggregate) {
+    add_signature(parser, aggregate);
+    parser_expect_self(parser, '(');
+    do {
+        aggregate_option(parser, aggregate);
+    } while (parser_accept_self(parser, ','));
+    parser_expect_self(parser, ')');
+}
+
 /* ---- triggers -------------------------------------------------------------------------------- */
 
 static void trigger_events(struct parser *parser, struct ast_trigger *trigger) {
@@ -306,12 +360,7 @@ static void trigger_call(struct parser *parser, struct ast_trigger *trigger) {
     parser_expect_self(parser, '(');
     while (!parser_failed(parser) && !parser_accept_self(parser, ')')) {
         if (trigger->args.count > 0) parser_expect_self(parser, ',');
-        const struct sql_token token = *parser_peek(parser, 0);
-        bool is_number = token.kind == TOKEN_INTEGER || token.kind == TOKEN_NUMERIC;
-        if (is_number) parser_advance(parser);
-        const char *value = is_number                    ? arena_string(parser->arena, token.source)
-                            : token.kind == TOKEN_STRING ? string(parser)
-                                                         : parser_label(parser);
+        const char *value = constant_text(parser);
         APPEND(parser, trigger->args.items, trigger->args.count, value);
     }
 }
@@ -399,9 +448,11 @@ static const struct form {
     void (*trigger)(struct parser *parser, struct ast_trigger *trigger);
 } forms[] = {
     {KW_CREATE, " function procedure ", &routine_create, create_function, NULL},
-    {KW_ALTER, " function procedure routine ", &routine_alter, alter_function, NULL},
-    {KW_DROP, " function procedure routine ", &routine_drop, drop_function, NULL},
-    {KW_COMMENT, " function procedure routine ", &routine_comment, comment_on_function, NULL},
+    {KW_CREATE, " aggregate ", &routine_create, create_aggregate, NULL},
+    {KW_ALTER, " aggregate function procedure routine ", &routine_alter, alter_function, NULL},
+    {KW_DROP, " aggregate function procedure routine ", &routine_drop, drop_function, NULL},
+    {KW_COMMENT, " aggregate function procedure routine ", &routine_comment, comment_on_function,
+     NULL},
     {KW_CREATE, " trigger ", &trigger_create, NULL, create_trigger},
     {KW_ALTER, " trigger ", &trigger_rename, NULL, rename_trigger},
     {KW_DROP, " trigger ", &trigger_drop, NULL, drop_trigger},
@@ -452,6 +503,7 @@ static bool parse_ddl(struct parser *parser, enum sql_keyword verb,
     }
     enum ast_routine_class class = at(&probe, " function ")    ? AST_ONLY_FUNCTION
                                    : at(&probe, " procedure ") ? AST_ONLY_PROCEDURE
+                                   : at(&probe, " aggregate ") ? AST_ONLY_AGGREGATE
                                                                : AST_ANY_ROUTINE;
     const struct form *form = forms;
     while (form < forms + ARRAY_LEN(forms) && (form->verb != verb || !take(&probe, form->object)))

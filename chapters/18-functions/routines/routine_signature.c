@@ -222,7 +222,7 @@ static bool same_result(const RoutineDescriptor *a, const RoutineDescriptor *b) 
 
 enum status routine_check_replacement(struct ddl *ddl, const RoutineDescriptor *old,
                                       const RoutineDescriptor *routine) {
-    if (old->procedure != routine->procedure)
+    if (old->procedure != routine->procedure || !old->aggregate != !routine->aggregate)
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change routine kind");
     if (!same_result(old, routine))
         return ROUTINE_INVALID(ddl, "cannot change return type of existing function");
@@ -266,7 +266,7 @@ static const char *title_of(struct ddl *ddl, const struct ast_relation *name,
 static enum status pick(struct ddl *ddl, const struct ast_signature *signature,
                         const RoutineDescriptor *written, struct sql_overloads all,
                         const struct sql_table **out) {
-    const char *noun = sql_routine_noun(signature->class == AST_ONLY_PROCEDURE);
+    const char *noun = routine_class_noun(signature->class);
     *out = NULL;
     for (size_t i = 0; i < all.count; i++) {
         const RoutineDescriptor *routine = all.items[i].descriptor->routines[0];
@@ -306,7 +306,7 @@ enum status routine_find_written(struct sql_context *context, struct arena *aren
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) {
     RoutineDescriptor written = ROUTINE_DESCRIPTOR__INIT;
-    const char *noun = sql_routine_noun(signature->class == AST_ONLY_PROCEDURE);
+    const char *noun = routine_class_noun(signature->class);
     struct sql_overloads all;
     TRY(routine_overloads.list(ddl_build(ddl), signature->name.schema, signature->name.name,
                                SQL_SEARCH_VALIDATED, &all, ddl->error));
@@ -319,6 +319,10 @@ enum status routine_find(struct ddl *ddl, const struct ast_signature *signature,
     }
     TRY(status);
     TRY(pick(ddl, signature, &written, all, out));
+    if (*out && signature->class == AST_ONLY_AGGREGATE && !(*out)->routines[0]->aggregate)
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "function %s is not an aggregate",
+                             title_of(ddl, &signature->name, &written));
     if (*out && ast_class_includes(signature->class, (*out)->routines[0]->procedure))
         return STATUS_OK;
     if (*out)

@@ -25,6 +25,11 @@ struct ast_signature {
     size_t arg_count;
 };
 
+static inline const char *routine_class_noun(enum ast_routine_class class) {
+    return class == AST_ONLY_AGGREGATE ? "aggregate"
+                                       : sql_routine_noun(class == AST_ONLY_PROCEDURE);
+}
+
 enum { AST_NOT_WRITTEN = -1 };
 
 /* CREATE, ALTER, DROP and COMMENT ON a routine, and DO. Texts are NULL unless written. */
@@ -43,6 +48,9 @@ struct ast_function {
     size_t setting_count;
     struct ast_relation new_name; /* RENAME TO or SET SCHEMA; the other part is NULL */
     const char *owner, *comment;
+    /* an aggregate's SFUNC and FINALFUNC; `result` is STYPE */
+    struct ast_relation transition, final;
+    const char *initial; /* INITCOND */
 };
 
 /* ENABLE or DISABLE TRIGGER. */
@@ -106,6 +114,10 @@ enum status routine_find(struct ddl *ddl, const struct ast_signature *signature,
 enum status routine_find_written(struct sql_context *context, struct arena *arena,
                                  const struct ast_signature *signature,
                                  const struct sql_table **out, struct sql_error *error) MUST_CHECK;
+
+/* aggregate_ddl.c: fills in all of a new aggregate but its name and ID. */
+enum status aggregate_define(struct ddl *ddl, const struct ast_function *tree,
+                             RoutineDescriptor *routine) MUST_CHECK;
 
 /* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From
  * feature level 4 on, they add the objects that it names to `uses`. The last takes the only query

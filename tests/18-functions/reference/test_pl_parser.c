@@ -44,6 +44,7 @@ static void write_statement(struct writer *writer, unsigned depth) {
         "assert a > 0, 'no'",
         "r := ((f(a)).y, 2)",
         "create trigger t after truncate or insert on t for each statement execute function f()",
+        "create aggregate g(int) (sfunc = s.f, stype = int[], initcond = -1, finalfunc = h)",
         "drop function if exists f(int)",
         ("create trigger t before update of a on t for each row when (new.a > 1) execute function "
          "f('x')"),

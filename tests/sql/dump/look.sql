@@ -52,3 +52,7 @@ INSERT INTO "Far away".gem (m) VALUES (NULL);
 INSERT INTO "Far away".gem (n) VALUES (10);
 SELECT *, pg_typeof(h), obj_description('"Far away".hardness'::regtype, 'pg_type') FROM "Far away".gem ORDER BY m;
 SELECT obj_description(oid, 'pg_constraint') FROM pg_constraint WHERE conname = 'known';
+INSERT INTO "Far away".page VALUES (1, 'Stones'), (2, 'Rocks'), (3, NULL);
+SELECT * FROM "Far away".book;
+TRUNCATE "Far away".page;
+SELECT obj_description(oid, 'pg_proc'), has_function_privilege('public', oid, 'execute') FROM pg_proc WHERE proname = 'chain';

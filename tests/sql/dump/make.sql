@@ -140,3 +140,18 @@ CREATE FUNCTION "Far away".harder(h "Far away".hardness) RETURNS "Far away".hard
 CREATE TABLE "Far away".gem (l "Far away".light CHECK (l::"Far away".tone <> 'white'), m "Far away"."Mark",
     h "Far away".hardness, unknown "Far away".hardness DEFAULT NULL, n int CHECK ("Far away".harder(n) > 0));
 INSERT INTO "Far away".gem (m) VALUES ('b');
+-- An aggregate comes between its functions and its view.
+CREATE FUNCTION "Far away"."Weld"(text, int) RETURNS text LANGUAGE sql AS 'SELECT $1 || $2';
+CREATE AGGREGATE "Far away".chain(int) (SFUNC = "Far away"."Weld", STYPE = text, INITCOND = 'it''s ', FINALFUNC = reverse);
+COMMENT ON AGGREGATE "Far away".chain(int) IS 'digits';
+REVOKE EXECUTE ON FUNCTION "Far away".chain FROM PUBLIC;
+CREATE TABLE "Far away".page (n int, body text, words tsvector, tag text DEFAULT ROW(1, 'a')::text,
+    CHECK ((n, body) IS DISTINCT FROM (0, NULL)));
+CREATE VIEW "Far away".book AS SELECT "Far away".chain(n ORDER BY n DESC) FILTER (WHERE p IS NOT NULL), min(p::text),
+    (json_each_text('{"k": 1}')).* FROM "Far away".page p;
+CREATE INDEX ON "Far away".page USING gist (words);
+CREATE FUNCTION "Far away".announce() RETURNS trigger LANGUAGE plpgsql
+    AS $$BEGIN RAISE NOTICE '% %', TG_OP, TG_LEVEL; RETURN NULL; END$$;
+CREATE TRIGGER announce AFTER INSERT OR TRUNCATE ON "Far away".page EXECUTE FUNCTION "Far away".announce();
+CREATE TRIGGER words BEFORE INSERT ON "Far away".page FOR EACH ROW
+    EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.english', body);

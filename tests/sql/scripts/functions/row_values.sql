@@ -49,6 +49,8 @@ SELECT (jsonb_each('{"k": 1, "l": [2]}')).*;
 SELECT * FROM (SELECT (jsonb_each_text('{"k": 1, "l": 2}')).*) s WHERE key = 'l';
 SELECT * FROM generate_series(1, (divide(4, 2)).x);
 UPDATE fruit SET x = (find(crate)).label WHERE crate = 1 RETURNING (divide(crate, 1)).*, x;
+CREATE FUNCTION halve(a int, OUT half int, OUT rest int) LANGUAGE sql AS 'SELECT divide(a, 2)';
+SELECT * FROM halve(5);
 SELECT (divide(1, 1)).nothing;
 SELECT 1 WHERE (squares(1)).n = 1;
 CREATE SEQUENCE turn;
