@@ -276,7 +276,7 @@ static enum status fill(const struct sql_function *function, const enum sql_type
                                  "unknown");
     }
     for (uint32_t i = 0; i < arg_count && sql_type_is_array(element); i++) {
-        if (is_any_array(sql_parameter_type(function, i)))
+        if (is_any_array(sql_parameter_type(function, i)) || is_any_array(function->result))
             return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
                                  "could not find array type for data type %s",
                                  sql_type_info(element)->format_name);

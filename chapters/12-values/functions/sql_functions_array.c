@@ -53,6 +53,56 @@ SCALAR(make_array) {
     return close(context, &array, out, error);
 }
 
+/* The lengths or the lower bounds for array_fill. */
+static enum status open_bounds(struct sql_eval_context *context, const struct sql_datum *datum,
+                               struct sql_array *out, struct sql_error *error) {
+    if (datum->is_null)
+        return sql_error_set(error, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                             "dimension array or low bound array cannot be null");
+    TRY(open(context, datum, out, error));
+    if (out->dimensions > 1)
+        return mismatch("wrong number of array subscripts",
+                        "Dimension array must be one dimensional.", error);
+    for (uint32_t d = 0; d < out->count; d++) {
+        if (out->elements[d].is_null)
+            return sql_error_set(error, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                                 "dimension values cannot be null");
+    }
+    if (out->count <= SQL_ARRAY_DIMENSIONS_MAX) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                         "number of array dimensions (%u) exceeds the maximum allowed (%d)",
+                         out->count, SQL_ARRAY_DIMENSIONS_MAX);
+}
+
+/* array_fill(value, lengths [, lower bounds]) */
+SCALAR(fill) {
+    enum { ELEMENTS_MAX = (1 << 27) - 1 }; /* as in PostgreSQL */
+    struct sql_array lengths = {0}, first = {0}, array = {.element = sql_type_element(out->type)};
+    TRY(open_bounds(context, &args[1], &lengths, error));
+    if (arg_count > 2) TRY(open_bounds(context, &args[2], &first, error));
+    if (arg_count > 2 && first.count != lengths.count)
+        return mismatch("wrong number of array subscripts",
+                        "Low bound array has different size than dimensions array.", error);
+    array.count = lengths.count > 0;
+    for (uint32_t d = 0; d < lengths.count; d++) {
+        int64_t length = lengths.elements[d].integer;
+        if (length < 0 || length * array.count > ELEMENTS_MAX)
+            return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                                 "array size exceeds the maximum allowed (%d)", ELEMENTS_MAX);
+        array.lengths[d] = (uint32_t)length;
+        array.first[d] = d < first.count ? (int32_t)first.elements[d].integer : 1;
+        array.count *= array.lengths[d];
+    }
+    array.dimensions = array.count > 0 ? lengths.count : 0;
+    TRY(sql_budget_check(context->arena->budget, array.count * sizeof(struct sql_datum), error));
+    array.elements = arena_alloc(context->arena, (array.count + 1) * sizeof(struct sql_datum));
+    for (uint32_t i = 0; i < array.count; i++) {
+        pace_give_way(arena_pace(context->arena), 10);
+        array.elements[i] = args[0];
+    }
+    return close(context, &array, out, error);
+}
+
 /* `after` behind `before`; both have the shape that this takes. */
 static enum status join(struct sql_eval_context *context, const struct sql_array *before,
                         const struct sql_array *after, struct sql_array *out,
@@ -414,6 +464,9 @@ static const struct sql_function functions[] = {
     SCALAR_ROW("array_lower", I, lower, ANYS, I),
     SCALAR_ROW("array_upper", I, upper, ANYS, I),
     SCALAR_ROW("trim_array", ANYS, trim_end, ANYS, I),
+    LEVEL_7_ROW("array_fill", ANYS, (ANY, SQL_ARRAY(I)), .scalar = fill, .not_strict = true),
+    LEVEL_7_ROW("array_fill", ANYS, (ANY, SQL_ARRAY(I), SQL_ARRAY(I)), .scalar = fill,
+                .not_strict = true),
     LAX_ROW("array_to_string", T, to_string, ANYS, T),
     LAX_ROW("array_to_string", T, to_string, ANYS, T, T),
     {.name = "string_to_table",

@@ -39,3 +39,18 @@ SELECT string_to_table('añb', NULL), string_to_table(NULL, ',');
 SELECT width_bucket(ARRAY[1], '{}');
 SELECT array_append(NULL, ARRAY[1]);
 SELECT '[2147483646:2147483646]={1}'::int[] || ARRAY[2, 3];
+-- array_fill
+SELECT array_fill(0, ARRAY[3]) || 7, array_fill(NULL::bigint, '{2}'), array_fill('a b'::text, '{2,1}', '{0,-3}');
+SELECT array_fill(1.5, '{}'), array_fill(true, '{2,0}'), array_dims(array_fill(1, '{0}', '{4}'));
+SELECT array_fill(g, ARRAY[g]) FROM generate_series(0, 2) g;
+\set VERBOSITY sqlstate
+SELECT array_fill(1, NULL);
+SELECT array_fill(1, '{1}', '{NULL}');
+SELECT array_fill(1, '{{1}}');
+SELECT array_fill(1, '{1,1}', '{1}');
+SELECT array_fill(1, '{-1}');
+SELECT array_fill(1, '{65536,65536}');
+SELECT array_fill(1, '{1,1,1,1,1,1,1}');
+SELECT array_fill(1, '{2}', '{2147483647}');
+SELECT array_fill(ARRAY[1], '{2}');
+SELECT array_fill('a', '{2}');
