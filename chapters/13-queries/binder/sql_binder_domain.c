@@ -1,4 +1,5 @@
 /* sql_binder_domain.c - the definition of a domain, and columns and parameters that have one. */
+#include "feature_level.h"
 #include "sql_ast_walk.h"
 #include "sql_binder_internal.h"
 
@@ -12,6 +13,21 @@ enum status bind_domain_value(struct binder *binder, uint32_t domain,
                             binder->error));
     *out = type->domain->columns;
     return STATUS_OK;
+}
+
+enum status bind_collation(struct binder *binder, struct ast_collate collate, enum sql_type type,
+                           enum sql_collation inherited, enum sql_collation *out) {
+    *out = SQL_COLLATION_NONE;
+    inherited = sql_collation_of(type, inherited);
+    if (collate.collation == SQL_COLLATION_NONE || collate.collation == inherited) return STATUS_OK;
+    if (inherited == SQL_COLLATION_NONE) {
+        return sql_error_set_at(binder->error, collate.position, SQLSTATE_DATATYPE_MISMATCH,
+                                "collations are not supported by type %s",
+                                sql_build_type_name(binder->build, type));
+    }
+    *out = collate.collation;
+    return sql_build_require_level(binder->build, FEATURE_LEVEL_2, "COLLATE", collate.position,
+                                   binder->error);
 }
 
 enum status bind_column_type(struct binder *binder, const struct ast_column_def *def,

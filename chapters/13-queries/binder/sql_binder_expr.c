@@ -113,6 +113,12 @@ static enum status bind_cast_type(struct binder *binder, const struct ast_type *
         TRY(status == STATUS_NOT_FOUND ? bind_qualify(binder, type->schema, type->position, &name)
                                        : status);
     }
+    if (!found && strcmp(name, "regdictionary") == 0) { /* in dumped calls of ts_lexize */
+        TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_7, name, type->position,
+                                    binder->error));
+        out->type = SQL_TEXT;
+        found = true;
+    }
     const char *foreign = found ? NULL : foreign_type(name);
     if (foreign != NULL) {
         return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -147,21 +153,6 @@ enum status bind_declared_type(struct binder *binder, const struct ast_type *typ
                                struct sql_typed *out, uint32_t *domain) {
     TRY(bind_cast_type(binder, type, out, domain));
     return sql_type_is_array(*domain) ? refuse_domain_array(binder, type) : STATUS_OK;
-}
-
-enum status bind_collation(struct binder *binder, struct ast_collate collate, enum sql_type type,
-                           enum sql_collation inherited, enum sql_collation *out) {
-    *out = SQL_COLLATION_NONE;
-    inherited = sql_collation_of(type, inherited);
-    if (collate.collation == SQL_COLLATION_NONE || collate.collation == inherited) return STATUS_OK;
-    if (inherited == SQL_COLLATION_NONE) {
-        return sql_error_set_at(binder->error, collate.position, SQLSTATE_DATATYPE_MISMATCH,
-                                "collations are not supported by type %s",
-                                sql_build_type_name(binder->build, type));
-    }
-    *out = collate.collation;
-    return sql_build_require_level(binder->build, FEATURE_LEVEL_2, "COLLATE", collate.position,
-                                   binder->error);
 }
 
 /* ---- leaves --------------------------------------------------------------------------------- */

@@ -69,13 +69,21 @@ static int compare_stop_word(const void *word, const void *entry) {
     return strcmp(word, *(const char *const *)entry);
 }
 
+/* The length without a final ', 's or 's'. Only ts_lexize passes words with apostrophes. */
+static size_t without_possessive(struct slice word) {
+    size_t len = word.len - (word.len > 2 && word.data[word.len - 1] == '\'');
+    return len > 2 && memcmp(word.data + len - 2, "'s", 2) == 0 ? len - 2 : len;
+}
+
 struct slice analyzer_lexeme(struct analyzer *analyzer, struct slice text) {
     struct slice word = lower(text, &analyzer->lowered);
     if (!analyzer->is_english || text.len > STEMMED_MAX_BYTES) return word;
     if (bsearch(word.data, stop_words, ARRAY_LEN(stop_words), sizeof *stop_words,
                 compare_stop_word))
         return SLICE_EMPTY;
-    return slice_of(word.data, stemmer_stem(analyzer->lowered.data, word.len));
+    size_t start = word.len > 2 && word.data[0] == '\'';
+    size_t len = stemmer_stem(analyzer->lowered.data + start, without_possessive(word) - start);
+    return slice_of(word.data + start, len);
 }
 
 bool analyzer_next(struct analyzer *analyzer, struct text_token *token, struct slice *lexeme) {

@@ -136,3 +136,8 @@ SELECT repeat('a', 2047)::tsquery;
 SELECT length(to_tsvector('simple', string_agg(md5(g::text), ' '))) FROM generate_series(1, 40000) g;
 SELECT to_tsvector('simple', repeat('a ', 20000) || 'b c') @@ 'b <0> c', 'a:1'::tsvector @@ plainto_tsquery('simple', repeat('a ', 5000));
 SELECT (repeat('(', 5000) || 'a' || repeat(')', 5000))::tsquery;
+-- ts_lexize takes its text as one word.
+SELECT w, ts_lexize('english_stem', w), ts_lexize('pg_catalog.simple', w)
+FROM unnest(ARRAY['Batteries', 'THE', '', 'two Words', 'Cafés', '42s', 'dog''s', '''tis', 'dogs''', '''', 'dog''s''', NULL]) w;
+SELECT ts_lexize('english', 'a');
+SELECT ts_lexize('english_stem'::regdictionary, 'dumps'::text);
