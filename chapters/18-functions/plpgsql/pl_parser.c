@@ -330,7 +330,7 @@ static void declare_outputs(struct pl_parser *pl) {
 /* $0 has the type of the result. It gets a slot only if the body uses it. */
 static void declare_result_variable(struct pl_parser *pl) {
     const RoutineDescriptor *routine = pl->program->routine;
-    if (routine->id == 0 || routine->n_outputs > 0 || !strstr(routine->body, "$0")) return;
+    if (!strstr(routine->body, "$0")) return;
     struct sql_lexer lexer = pl->sql.lexer;
     struct sql_token token;
     struct sql_error ignored;
@@ -338,6 +338,8 @@ static void declare_result_variable(struct pl_parser *pl) {
         if (sql_lexer_next(&lexer, &token, &ignored) != STATUS_OK || token.kind == TOKEN_END)
             return;
     } while (token.kind != TOKEN_PARAM || token.integer != 0);
+    if (!routine->plpgsql || routine->id == 0 || routine->n_outputs > 0)
+        parser_error(&pl->sql, 0, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $0");
     RoutineArgument result = {.type_oid = routine->result_oid};
     pl_declare(pl, "$0", routine->name)->output = arena_dup(pl->sql.arena, &result, sizeof result);
     pl->program->has_result_variable = true;
@@ -372,7 +374,6 @@ static void parse_options(struct pl_parser *pl) {
 
 static const struct pl_statement *parse_plpgsql(struct pl_parser *pl) {
     declare_outputs(pl);
-    declare_result_variable(pl);
     parse_options(pl);
     if (!pl_at(pl, " << declare begin ")) parser_syntax_error(&pl->sql);
     const struct pl_statement *block = pl_parse_statement(pl);
@@ -434,6 +435,7 @@ enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
     TRY(sql_text_check(body, error));
     sql_lexer_init(&pl.sql.lexer, arena, body);
     declare_implicit(&pl);
+    declare_result_variable(&pl);
     if (routine->plpgsql) out->block = parse_plpgsql(&pl);
     out->has_unicode_string = pl.sql.lexer.has_unicode_string;
     enum status status = routine->plpgsql ? pl.sql.status : parse_sql(&pl, body);

@@ -140,3 +140,26 @@ CREATE FUNCTION wrong(anyelement) RETURNS int RETURN 1;
 \df boxed
 DROP FUNCTION larger(anyelement, anyelement), members(anyarray), boxed CASCADE;
 DROP TYPE urgency;
+-- current_user and its kin are of type name, and pg_typeof is of type regtype.
+\set VERBOSITY sqlstate
+CREATE FUNCTION who() RETURNS TABLE (login name, db name, path name, logins name[]) LANGUAGE plpgsql
+    AS 'BEGIN RETURN QUERY SELECT current_user, current_database(), current_schema, ARRAY[session_user]; END';
+SELECT login = current_user, db = current_database(), path, logins[1] = session_user, pg_typeof(login) FROM who();
+CREATE FUNCTION kind(x anyelement) RETURNS SETOF regtype LANGUAGE plpgsql
+    AS $$BEGIN RETURN QUERY SELECT pg_typeof(x); RETURN QUERY EXECUTE 'SELECT pg_typeof(now())'; END$$;
+SELECT k, k::oid FROM kind(ARRAY[1]) k;
+-- $0 has the type of a polymorphic result.
+CREATE FUNCTION doubled(x anyelement) RETURNS anyelement LANGUAGE plpgsql IMMUTABLE
+    AS 'DECLARE total ALIAS FOR $0; BEGIN ASSERT total IS NULL; total := x * 2.1; RETURN total; END';
+SELECT doubled(g), doubled(1.5), doubled(interval '10 s') FROM generate_series(1, 2) g;
+CREATE FUNCTION running(xs anyarray) RETURNS SETOF anyelement LANGUAGE plpgsql
+    AS 'DECLARE x $0%TYPE; BEGIN $0 := 0; FOREACH x IN ARRAY xs LOOP SELECT $0 + x INTO $0; RETURN NEXT $0; END LOOP; END';
+SELECT running(ARRAY[1, 2]), running(ARRAY[0.5, 2]);
+CREATE FUNCTION price() RETURNS text LANGUAGE plpgsql AS $$BEGIN RETURN '$0'; /* $0 */ END$$;
+SELECT price();
+CREATE FUNCTION wrong() RETURNS int LANGUAGE plpgsql AS 'DECLARE r ALIAS FOR $0; BEGIN RETURN r; END';
+CREATE FUNCTION wrong(int) RETURNS int RETURN $0;
+CREATE FUNCTION wrong(int) RETURNS int LANGUAGE sql AS 'SELECT $0';
+SELECT $0;
+PREPARE wrong (int) AS SELECT $0;
+CREATE TABLE wrong (a int DEFAULT $0);
