@@ -62,11 +62,12 @@ def a_deadlock_is_counted_once_in_its_database():
                                          "WHERE deadlocks > 0").value)
 
 
-def hint_after_write_skew(database, begin):
+def hint_after_write_skew(node, begin, before="SELECT"):
     """None if both transactions commit."""
-    with connect(database=database) as a, connect(database=database) as b:
+    with node.connect(database="My App") as a, node.connect(database="My App") as b:
         a.run("CREATE TABLE IF NOT EXISTS t (a int)")
         for sql in (a, b):
+            sql.run(before)
             sql.run(f"{begin}; SELECT count(*) FROM t; INSERT INTO t VALUES (1)")
         a.run("COMMIT")
         try:
@@ -79,14 +80,59 @@ def hint_after_write_skew(database, begin):
 
 @test
 def the_hint_of_a_serialization_failure_is_a_statement_that_prevents_it():
-    with connect() as admin:
-        admin.run('CREATE DATABASE "My App"')
-        hint = hint_after_write_skew("My App", "BEGIN")
-        within(hint, 'ALTER DATABASE "My App" SET default_transaction_isolation')
-        admin.run(hint[hint.index("ALTER DATABASE"):hint.index(" and reconnect")])
-    equal(None, hint_after_write_skew("My App", "BEGIN"))
-    equal("The transaction might succeed if retried.",
-          hint_after_write_skew("My App", "BEGIN ISOLATION LEVEL SERIALIZABLE"))
+    plain, choice = "The transaction might succeed if retried.", "SET default_transaction_isolation = serializable"
+    for level, target in (6, 'DATABASE "My App"'), (7, "ROLE ALL"):
+        with Cluster(nodes=1, flags=[f"--max-feature-level={level}"]) as cluster, cluster[1].connect() as admin:
+            node = cluster[1]
+            admin.run('CREATE DATABASE "My App"')
+            hint = hint_after_write_skew(node, "BEGIN")
+            within(hint, f"ALTER {target} SET default_transaction_isolation")
+            equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
+            equal(plain, hint_after_write_skew(node, "BEGIN; SET transaction_isolation = serializable"))
+            equal(plain, hint_after_write_skew(node, "BEGIN", choice))
+            equal(hint, hint_after_write_skew(node, "BEGIN", f"{choice}; RESET ALL"))
+            equal(hint, hint_after_write_skew(node, "BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE; COMMIT"))
+            admin.run(f"ALTER {target} {choice}")
+            equal(plain, hint_after_write_skew(node, "BEGIN"))
+            admin.run(hint[hint.index("ALTER"):hint.index(" and reconnect")])
+            equal(None, hint_after_write_skew(node, "BEGIN"))
+            equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
+
+
+@test
+def settings_for_all_roles_and_storage_modes_reach_backups():
+    backups = temporary_directory()
+    with Cluster(nodes=1) as source, source[1].connect() as sql:
+        sql.run("ALTER ROLE ALL SET default_transaction_isolation = 'read committed'")
+        sql.run("CREATE TABLE t (body text); ALTER TABLE t ALTER body SET STORAGE MAIN")
+        cairn(source, "backup", f"--to={backups}")
+    with Cluster(nodes=1) as target:
+        cairn(target, "restore", f"--from={backups}")
+        with target[1].connect() as sql:
+            equal("read committed", sql.query("SHOW transaction_isolation").value)
+            equal("m", sql.query("SELECT attstorage FROM pg_attribute WHERE attrelid = 't'::regclass").value)
+
+
+@test
+def live_tuples_are_those_that_analyze_counted():
+    with connect() as sql:
+        sql.run("CREATE TABLE counted AS SELECT generate_series(1, 30)")
+        sql.run("ANALYZE counted")
+        equal("30", sql.query("SELECT pg_stat_get_live_tuples('counted'::regclass)").value)
+
+
+@test
+def what_older_nodes_could_not_read_waits_for_feature_level_7():
+    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE TABLE t (s text); CREATE DOMAIN d int")
+        function = "CREATE FUNCTION f(anyelement) RETURNS anyelement LANGUAGE plpgsql AS $$BEGIN RETURN {}; END$$"
+        for statement in ("ALTER ROLE ALL SET work_mem = '1MB'", "ALTER TABLE t ALTER s SET STORAGE MAIN",
+                          "SELECT 'simple'::regdictionary",
+                          "SELECT NULL::d[]", "SELECT array_fill(0, '{1}')", "SELECT ts_lexize('simple', 'a')",
+                          "SELECT pg_relation_is_updatable('t', false)", function.format("$0")):
+            equal("0A000", sqlstate_of(sql.run, statement), statement)
+        sql.run(function.format("'$0'"))
+        equal("{5,1}", sql.query("SELECT * FROM information_schema._pg_expandarray(ARRAY[5])").value)
 
 
 @test
