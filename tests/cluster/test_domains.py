@@ -38,9 +38,10 @@ def unsupported_forms_of_domains_are_refused_by_name():
         sql.run("CREATE DOMAIN d int; CREATE FUNCTION f(x int) RETURNS bool RETURN x > 0; CREATE TEMP SEQUENCE s")
         for statement, words in [("ALTER DOMAIN d ADD CHECK (VALUE > 0)", "ALTER DOMAIN ... ADD"),
                                  ("ALTER DOMAIN d SET NOT NULL", "ALTER DOMAIN ... SET"),
-                                 ("ALTER DOMAIN d RENAME TO e", "ALTER DOMAIN ... RENAME"),
+                                 ("ALTER DOMAIN d RENAME CONSTRAINT a TO b", "ALTER DOMAIN ... RENAME"),
                                  ("CREATE TABLE t (a d[])", "arrays of domains"),
-                                 ("SELECT NULL::_d", "arrays of domains"),
+                                 ("CREATE FUNCTION g(_d) RETURNS int RETURN 1", "arrays of domains"),
+                                 ("CREATE DOMAIN e int[]; SELECT NULL::e[]", "arrays of domains"),
                                  ("CREATE DOMAIN e d", "other domains"),
                                  ("CREATE DOMAIN e int CHECK (VALUE::d > 0)", "other domains"),
                                  ("CREATE DOMAIN e int CHECK (f(VALUE))", "stored functions"),

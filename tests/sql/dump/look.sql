@@ -56,3 +56,5 @@ INSERT INTO "Far away".page VALUES (1, 'Stones'), (2, 'Rocks'), (3, NULL);
 SELECT * FROM "Far away".book;
 TRUNCATE "Far away".page;
 SELECT obj_description(oid, 'pg_proc'), has_function_privilege('public', oid, 'execute') FROM pg_proc WHERE proname = 'chain';
+SELECT pg_get_indexdef('"Far away".gem_n'::regclass), marks, attstorage FROM "Far away".marks, pg_attribute
+    WHERE attrelid = '"Far away".gem'::regclass AND attname = 'm';

@@ -155,3 +155,6 @@ CREATE FUNCTION "Far away".announce() RETURNS trigger LANGUAGE plpgsql
 CREATE TRIGGER announce AFTER INSERT OR TRUNCATE ON "Far away".page EXECUTE FUNCTION "Far away".announce();
 CREATE TRIGGER words BEFORE INSERT ON "Far away".page FOR EACH ROW
     EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.english', body);
+CREATE UNIQUE INDEX gem_n ON "Far away".gem ((n::"Far away".hardness));
+CREATE VIEW "Far away".marks AS SELECT cardinality(coalesce(array_agg(m), '{}')) AS marks FROM "Far away".gem;
+ALTER TABLE "Far away".gem ALTER m SET STORAGE EXTERNAL;

@@ -94,3 +94,19 @@ CREATE INDEX hashed ON label USING hash (b);
 SELECT i, n, array_agg(pg_index_column_has_property(i::regclass, n, p) ORDER BY p)
 FROM unnest('{ordered,hashed,label}'::text[]) i, generate_series(0, 4) n,
      unnest('{asc,desc,nulls_first,nulls_last,orderable,returnable,search_nulls,other}'::text[]) p GROUP BY 1, 2 ORDER BY 1, 2;
+-- What postgres-meta calls to list tables, columns and views.
+CREATE TABLE edited (id serial PRIMARY KEY);
+CREATE VIEW counted AS SELECT count(*) FROM edited;
+CREATE MATERIALIZED VIEW frozen AS SELECT id FROM edited;
+SELECT r, pg_relation_is_updatable(r, false), pg_column_is_updatable(r, 1::int2, true), pg_column_is_updatable(r, 0::int2, true)
+FROM unnest('{edited,edited_pkey,edited_id_seq,counted,frozen,1}'::regclass[]) r;
+SELECT pg_stat_get_live_tuples('edited'::regclass), pg_stat_get_dead_tuples('edited'::regclass), pg_stat_get_live_tuples(1);
+CREATE TEMP TABLE draft (a int);
+SELECT pg_is_other_temp_schema(s) FROM unnest(ARRAY[pg_my_temp_schema(), 2200, 11, 0, NULL]) s;
+DROP TABLE draft;
+-- In FROM, _pg_expandarray has two columns.
+SELECT * FROM information_schema._pg_expandarray('[0:2]={a,NULL,c}'::text[]) WITH ORDINALITY;
+SELECT e.x, pg_typeof(x), n FROM pg_index, information_schema._pg_expandarray(indkey) e WHERE indrelid = 'edited'::regclass;
+CREATE VIEW expanded AS SELECT * FROM information_schema._pg_expandarray(ARRAY[1.5, 2]);
+TABLE expanded;
+SELECT (e).x, (e).n FROM information_schema._pg_expandarray(ARRAY[5, 6]) e;

@@ -50,3 +50,17 @@ select current_setting('nosuch'); select current_setting('nosuch', true);
 -- A write is no query, also behind a WITH.
 \set VERBOSITY sqlstate
 declare w cursor with hold for with q as (select 1) delete from k returning a;
+-- FETCH 0 off a row returns nothing, even without SCROLL. MOVE 0 tells whether the cursor is on a row.
+\set QUIET off
+begin;
+declare z no scroll cursor for select g from generate_series(1, 2) g;
+fetch 0 in z; fetch forward 0 in z; fetch relative 0 in z; fetch absolute 0 in z; move 0 in z;
+fetch 2 in z; move 0 in z;
+fetch z; fetch 0 in z; fetch relative 0 in z; move 0 in z;
+declare nothing no scroll cursor for select 1 where false;
+fetch all in nothing; fetch 0 in nothing;
+declare beyond no scroll cursor for select 1;
+move absolute 5 in beyond; fetch 0 in beyond;
+declare again no scroll cursor for select 1;
+fetch again; fetch 0 in again;
+rollback;

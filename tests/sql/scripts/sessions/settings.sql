@@ -38,3 +38,10 @@ SET client_min_messages = loud;
 CREATE SCHEMA :"USER";
 SET search_path = "$user";
 SELECT current_schema() = current_user;
+-- A custom setting can be reset before it has had a value, and is then empty.
+\set ECHO queries
+SELECT set_config('fresh.a', NULL, false), set_config('fresh.b', NULL, true);
+RESET fresh.c;
+SET fresh.d TO DEFAULT;
+SELECT name, current_setting('fresh.' || name, true) FROM unnest('{a,b,c,d,e}'::text[]) name;
+RESET fresh;
