@@ -21,7 +21,8 @@ enum { SMALL_SQL_MEMORY_BYTES = 4 * 1024 * 1024 };
     "CREATE INDEX ON stock (amount);"                                                              \
     "CREATE TABLE orders (item int REFERENCES stock);"                                             \
     "CREATE TABLE notes AS SELECT generate_series(1, 20) AS n;"                                    \
-    "CREATE ROLE app LOGIN; GRANT ALL ON stock, orders, notes TO app;"                             \
+    "CREATE TABLE sessions AS SELECT generate_series(0, 9) AS expires;"                            \
+    "CREATE ROLE app LOGIN; GRANT ALL ON stock, orders, notes, sessions TO app;"                   \
     "INSERT INTO stock SELECT generate_series(0, 29), 0, 0"
 #define SWEEP_SQL "UPDATE stock SET sweeps = sweeps + 1"
 #define WIDE_SQL "SELECT repeat('x', 200000) FROM generate_series(1, 10)"
@@ -35,6 +36,8 @@ enum job {
     AUDIT,
     NOTE,
     SLOW_EDIT,
+    LOG_IN,
+    EXPIRE,
     STALLED_READ,
     JOB_COUNT
 };
@@ -69,6 +72,11 @@ static const struct {
          {.statement =
               "UPDATE notes SET n = n + 1 WHERE n > 0 AND (SELECT pg_sleep(0.2)::text = '')",
           .one_at_a_time = true}},
+    [LOG_IN] = {5, {.statement = "INSERT INTO sessions VALUES (9)"}},
+    /* New sessions arrive before every COMMIT, but do not match. One expired row always exists. */
+    [EXPIRE] = {1,
+                {.statement = "BEGIN; DELETE FROM sessions WHERE expires < 1; SELECT pg_sleep(0.5);"
+                              "INSERT INTO sessions VALUES (0); COMMIT"}},
     [STALLED_READ] = {2,
                       {.statement = WIDE_SQL, .stops_reading = true, .timeout_ns = 3 * NS_PER_S}},
 };
@@ -194,6 +202,8 @@ static void check_data(struct world *world) {
     sim_client_surely(&world->admin, "SELECT max(sweeps) FROM stock");
     uint64_t sweeps = strtoull((const char *)world->admin.rows.data, NULL, 10);
     assert_in_range(sweeps, acknowledged, acknowledged + unknown);
+    sim_client_surely(&world->admin, "SELECT count(*) FROM sessions WHERE expires < 1");
+    assert_slice_equal(SLICE_LITERAL("1\n"), buf_slice(&world->admin.rows));
 
     struct checker checker;
     check_now(&checker, &world->chaos.cluster);

@@ -34,6 +34,9 @@ struct mvcc_digester {
     /* A hash of the columns of one row that the program selects. False if it cannot be computed. On
      * any thread; may be NULL. */
     bool (*fingerprint)(struct slice program, struct slice key, struct slice value, uint64_t *out);
+    /* Keeps those of at most MVCC_MAX_PAGE_ROWS rows that pass the program's filter, and returns
+     * their number. Keeps all if the filter fails or the pace stops. On any thread; may be NULL. */
+    size_t (*filter)(struct slice program, Cairn__KvRow **rows, size_t count, struct pace *pace);
 };
 
 /* As mvcc_evaluate_scan, of a scan with a program. WOULD_BLOCK on the loop; TOO_LARGE as above. */

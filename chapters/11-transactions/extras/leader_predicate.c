@@ -4,15 +4,18 @@
  * the span is scanned on a lane. */
 #include <stdlib.h>
 
+#include "leader_filter.h"
 #include "leader_internal.h"
 #include "mvcc_digest.h"
 
 enum { ROWS_ON_LOOP_MAX = 256 };
 
-static bool is_well_formed(const Cairn__TxnPredicate *predicate) {
+static bool is_well_formed(const Cairn__TxnPredicate *predicate, bool is_filter) {
+    if (!predicate->span || predicate->span->point) return false;
+    if (is_filter) return predicate->filter.len > 0 && predicate->n_fingerprints == 0;
     for (size_t i = 1; i < predicate->n_fingerprints; i++)
         if (predicate->fingerprints[i - 1] >= predicate->fingerprints[i]) return false;
-    return predicate->span && !predicate->span->point && predicate->n_fingerprints > 0 &&
+    return predicate->filter.len == 0 && predicate->n_fingerprints > 0 &&
            predicate->n_since == predicate->n_fingerprints;
 }
 
@@ -20,7 +23,7 @@ enum status leader_declare_predicates(struct evaluation *evaluation, const Cairn
                                       struct error *error) {
     for (size_t i = 0; i < part->n_predicates; i++) {
         const Cairn__TxnPredicate *predicate = part->predicates[i];
-        if (!is_well_formed(predicate))
+        if (!is_well_formed(predicate, part->predicates[0]->filter.len > 0))
             return error_set(error, STATUS_INVALID, "a malformed predicate");
         TRY(leader_check_span(predicate->span, error));
         declaration_add(evaluation, leader_span_of(predicate->span), SPAN_READ);
@@ -114,7 +117,10 @@ enum status leader_check_predicates(struct evaluation *evaluation, const Cairn__
                                     Cairn__TxnCommitReply *reply, struct error *error) {
     struct search search = {.evaluation = evaluation};
     if (reply->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED) return STATUS_OK;
-    if (evaluation->rehearsal) {
+    if (part->n_predicates > 0 && part->predicates[0]->filter.len > 0) {
+        TRY(leader_filters_changed(evaluation, part->predicates, part->n_predicates,
+                                   part->read_timestamp, HLC_MAX, &search.finding.changed, error));
+    } else if (evaluation->rehearsal) {
         /* The finding about the reads is replaced by one that also covers the predicates. */
         evaluation->rehearsed = NULL;
         TRY(search_predicates(&search, part, error));

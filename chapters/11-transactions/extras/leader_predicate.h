@@ -8,7 +8,8 @@
 /* Declares one read latch for each predicate; INVALID if one is malformed. */
 enum status leader_declare_predicates(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                       struct error *error) MUST_CHECK;
-/* After the reads were validated. Sets CONFLICT and the key in the reply, or leaves it. */
+/* After the reads were validated. Sets CONFLICT and the key in the reply, or leaves it. Predicates
+ * with filters go to leader_filter.h, which names no key. */
 enum status leader_check_predicates(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                     Cairn__TxnCommitReply *reply, struct error *error) MUST_CHECK;
 

@@ -99,7 +99,7 @@ bool txn_log_page(struct txn *txn, unsigned flags, struct span span,
     for (size_t i = 0; (flags & TXN_FOR_UPDATE) && i < page->n_rows; i++)
         logged &=
             txn_log_key(txn, flags & ~(unsigned)TXN_KEEP, rpc_slice(page->rows[i]->key), true);
-    return logged;
+    return logged || txn_keep_filtered(txn, flags, span);
 }
 
 enum status txn_watch_span(struct txn *txn, struct slice start, struct slice end,

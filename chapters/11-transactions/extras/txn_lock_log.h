@@ -35,6 +35,8 @@ struct txn_lock_log {
     struct txn_last_lock last;
     struct txn_exclusions *exclusions; /* txn_predicate.c */
     size_t excluded;                   /* fingerprints in all of them */
+    struct txn_filter *filters;        /* txn_filter.c */
+    size_t filter_count;
 };
 
 /* Record a read. False: the caller must add it to the read set as usual. */

@@ -39,6 +39,7 @@ Cairn__TxnLockOptions *txn_lock_options(struct txn *txn, unsigned flags) {
     options->mode = txn_mode_of(flags);
     if (!(flags & TXN_MODE_MASK)) options->absent_mode = LOCK_UPDATE;
     if (flags & TXN_RESERVE) options->absent_mode = LOCK_KEY_WRITE;
+    if (flags & TXN_LOCK_MATCHES) options->filter = rpc_bytes(txn_filter_program(txn, flags));
     return options;
 }
 

@@ -15,6 +15,7 @@
 /* From extras/, which no lesson teaches. */
 #include "txn_deadlock.h"
 #include "txn_fence_internal.h"
+#include "txn_filter.h"
 #include "txn_history.h"
 #include "txn_lock_log.h"
 #include "txn_locks_internal.h"
@@ -130,7 +131,7 @@ enum status txn_refresh(struct txn *txn, hlc_timestamp to, struct error *error) 
 /* A locking read at the leader, even if the transaction has written the key. */
 enum status txn_lock_key(struct txn *txn, struct slice key, unsigned flags,
                          struct error *error) MUST_CHECK;
-/* One of the read sets and the lock log, range by range. */
+/* One of the read sets, the lock log and the filters, range by range. */
 void txn_split_reads(const struct txn *txn, struct read_set *set, struct txn_parts *parts);
 
 /* ---- txn_isolation.c ------------------------------------------------------------------------ */

@@ -38,6 +38,7 @@ void txn_split_reads(const struct txn *txn, struct read_set *set, struct txn_par
     if (txn->unchanged_timestamp == 0) return; /* written blindly: there was nothing to change */
     read_set_compact(set);
     txn_log_split(&txn->lock_log, set, parts);
+    txn_split_filters(txn, parts);
 }
 
 static Cairn__TxnRefresh refresh_of(const struct txn *txn, const struct txn_part *part,
@@ -47,6 +48,8 @@ static Cairn__TxnRefresh refresh_of(const struct txn *txn, const struct txn_part
     refresh.to = to;
     refresh.reads = part->reads;
     refresh.n_reads = part->n_reads;
+    refresh.predicates = part->predicates;
+    refresh.n_predicates = part->n_predicates;
     refresh.fences = part->fences;
     refresh.n_fences = part->n_fences;
     return refresh;

@@ -4,6 +4,7 @@
  * leader_floor.c. */
 #include "leader_commands.h"
 
+#include "leader_filter.h"
 #include "leader_internal.h"
 #include "mem.h"
 #include "mvcc_gaps.h"
@@ -195,8 +196,9 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
         return STATUS_OK;
     TRY(mvcc_evaluate_skip_scan(evaluation, commands->mvcc, request->scan, &reply, error));
     struct lock_request lock = leader_lock_request(request->id, request->options);
-    for (size_t i = 0; i < reply.n_rows; i++)
-        (void)evaluation_request_lock(evaluation, lock, rpc_slice(reply.rows[i]->key), true);
+    Cairn__KvScanReply locked = leader_rows_to_lock(evaluation, request->options, reply);
+    for (size_t i = 0; i < locked.n_rows; i++)
+        (void)evaluation_request_lock(evaluation, lock, rpc_slice(locked.rows[i]->key), true);
     evaluation_touch(evaluation, txn);
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
@@ -214,7 +216,9 @@ static enum status refresh_declare(struct evaluation *evaluation, struct error *
     TRY(leader_check_reads(refresh->reads, refresh->n_reads, error));
     for (size_t i = 0; i < refresh->n_reads; i++)
         declaration_add(evaluation, leader_span_of(refresh->reads[i]), SPAN_READ);
-    return STATUS_OK;
+    Cairn__TxnCommit part = {.predicates = refresh->predicates,
+                             .n_predicates = refresh->n_predicates};
+    return leader_declare_predicates(evaluation, &part, error);
 }
 
 static enum status refresh_evaluate(struct evaluation *evaluation, struct error *error) {
@@ -228,6 +232,8 @@ static enum status refresh_evaluate(struct evaluation *evaluation, struct error 
     struct slice key = SLICE_EMPTY;
     TRY(leader_spans_changed(evaluation, refresh->reads, refresh->n_reads, refresh->from,
                              refresh->to, &changed, &key, error));
+    TRY(leader_filters_changed(evaluation, refresh->predicates, refresh->n_predicates,
+                               refresh->from, refresh->to, &changed, error));
     Cairn__TxnRefreshReply reply = CAIRN__TXN_REFRESH_REPLY__INIT;
     reply.changed = changed;
     reply.key = rpc_bytes(key);

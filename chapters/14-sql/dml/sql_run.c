@@ -3,17 +3,22 @@
  * Rows come at most as many as a portal asks for; the rest of a batch waits here. */
 #include "sql_run.h"
 
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_ast_access.h"
 #include "sql_exec.h"
+#include "sql_filter.h"
 #include "sql_row_store.h"
 #include "sql_source.h"
+#include "txn_filter.h"
 #include "txn_locks.h"
 
 struct sql_run {
     struct budget *memory;
     struct sql_source source;
     struct sql_row_source rows;
+    struct sql_eval_context eval;
+    size_t packed_bytes; /* by track_filter */
     const struct bound_statement *bound;
     txn_savepoint_id since; /* the transaction's writes when it began */
     hlc_timestamp moment;   /* of its reads, while it is suspended */
@@ -58,8 +63,8 @@ static bool has_arms(const struct sql_plan *plan) {
     return arm->kind == SQL_PLAN_SCAN && arm->scan.for_write;
 }
 
-/* Filtering before locking never waits for a row that does not match. But where the whole scan is
- * validated, a change of any such row aborts the transaction, so it is better to wait. A statement
+/* Filtering before locking never waits for a row that does not match. But where the scan is
+ * validated, a change before the lock aborts the transaction, so it is better to wait. A statement
  * that can be retried unseen takes that risk once, unless it reads by key. */
 static bool prefers_late_lock(const struct sql_source *source, const struct sql_plan *input) {
     const struct sql_context *context = source->context;
@@ -78,8 +83,45 @@ static bool prefers_late_lock(const struct sql_source *source, const struct sql_
     return isolation == TXN_SNAPSHOT || sql_is_alone(context, true);
 }
 
-/* Also tells the source how to lock the rows that are to be written. */
+/* Decides whether the target's scan is validated by its filter, instead of its whole span.
+ *
+ * A DELETE then locks only the matches, or a cleanup would deadlock with the table's other writers.
+ * After a lost conflict it locks all rows, so that none can start to match. So does an UPDATE:
+ * transactions that update a table and then scan it rely on waiting for each other. */
+static void choose_filter(struct sql_source *source, enum sql_plan_kind kind,
+                          const struct sql_plan *input) {
+    if (!txn_may_filter(source->txn) || !sql_filter_is_repeatable(input) ||
+        !feature_enabled(source->context->server->options.features, FEATURE_LEVEL_7))
+        return;
+    source->filtered = input;
+    source->filter_flags = 0;
+    if (kind == SQL_PLAN_DELETE && !source->context->retried)
+        source->write_flags |= TXN_LOCK_MATCHES;
+}
+
+/* Gives the filter to the transaction before the first batch, and compares it before the others: a
+ * trigger or a function may have changed a setting on which it depends. A batch may be a single
+ * row, so that work has a limit. */
+static void track_filter(struct sql_run *run) {
+    enum { PACKED_BYTES_MAX = 4 * 1024 * 1024 };
+    struct sql_source *source = &run->source;
+    struct buf program = BUF_INIT;
+    bool packs = run->packed_bytes < PACKED_BYTES_MAX &&
+                 sql_filter_pack(source->filtered, run->eval, run->memory, &program);
+    run->packed_bytes += program.len;
+    if (packs && source->filter_flags == 0 && txn_may_filter(source->txn))
+        source->filter_flags = txn_add_filter(source->txn, buf_slice(&program));
+    struct slice known = txn_filter_program(source->txn, source->filter_flags);
+    if (!packs || !slice_equal(buf_slice(&program), known)) {
+        if (known.len > 0) txn_drop_filter(source->txn, source->filter_flags);
+        source->filtered = NULL;
+    }
+    buf_deinit(&program);
+}
+
+/* Also tells the source how to lock and validate the rows that are to be written. */
 static const struct sql_plan *reading_part(struct sql_run *run, const struct sql_plan *plan) {
+    run->source.filtered = NULL;
     if (!sql_plan_writes(plan->kind)) return plan;
     struct sql_source *source = &run->source;
     const struct sql_plan *input = below_gather(plan->left);
@@ -88,6 +130,7 @@ static const struct sql_plan *reading_part(struct sql_run *run, const struct sql
     source->write_flags = txn_lock_flags(mode) | (all_match ? 0 : TXN_TENTATIVE);
     source->locks_late = plan->write.late_lock && prefers_late_lock(source, input);
     source->has_scanned |= has_arms(input); /* a row whose key has changed may meet another arm */
+    if (plan->kind != SQL_PLAN_INSERT) choose_filter(source, plan->kind, input);
     if (!source->locks_late) return plan->left;
     struct sql_plan *lock = arena_dup(&run->arena, plan->write.late_lock, sizeof(*lock));
     lock->left = plan->left; /* pushdown may have replaced it */
@@ -232,10 +275,10 @@ enum status sql_run_start(struct sql_context *context, const struct sql_executio
     run->since = request->since ? *request->since : txn_savepoint(context->txn);
     if (interleaved || request->since || may_meet_own_writes(bound, first)) hide_later_writes(run);
     if (interleaved) run->rows.lock = lock_interleaved;
-    struct sql_eval_context eval = sql_run_eval_context(context, request, NULL);
+    run->eval = sql_run_eval_context(context, request, NULL);
     struct sql_exec_options options = {.plan = reading_part(run, first),
                                        .source = &run->rows,
-                                       .eval = &eval,
+                                       .eval = &run->eval,
                                        .memory = request->memory,
                                        .profile = request->profile,
                                        .work_bytes = context->work_bytes};
@@ -289,6 +332,7 @@ static enum status execute(struct sql_run *run, const struct sql_batch **out,
     struct sql_running running = {context->running, run->bound, run->since};
     struct sql_batch *next = NULL;
     context->running = &running;
+    if (run->source.filtered) track_filter(run);
     enum status status = sql_exec_next(run->exec, &next, error);
     context->running = running.outer;
     *out = status == STATUS_OK ? next : NULL;

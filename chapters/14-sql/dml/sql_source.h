@@ -20,8 +20,10 @@ struct sql_source {
      * before a scan was opened, and by their keys the newest rows. */
     const txn_savepoint_id *since;
     /* The target of the running UPDATE or DELETE: */
-    unsigned write_flags; /* of its locking reads */
-    bool locks_late;      /* a LOCK node locks its rows, and the scan does not */
+    unsigned write_flags;            /* of its locking reads */
+    bool locks_late;                 /* a LOCK node locks its rows, and the scan does not */
+    const struct sql_plan *filtered; /* its scan, if validated by its filter (txn_filter.h) */
+    unsigned filter_flags;
     /* The only scan so far looks up one primary key, or has locked a row under each of several. A
      * row that has moved is then either among these, or no longer wanted. */
     bool by_keys;

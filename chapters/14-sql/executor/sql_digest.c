@@ -4,6 +4,7 @@
 #include "mem.h"
 #include "sql_exec.h"
 #include "sql_expect.h"
+#include "sql_filter.h"
 #include "sql_fingerprint.h"
 #include "sql_program.h"
 #include "sql_sampler.h"
@@ -154,5 +155,5 @@ static enum status digest_page(struct slice program, struct mvcc_feed *feed, str
     return status;
 }
 
-const struct mvcc_digester sql_digester = {.digest = digest_page,
-                                           .fingerprint = sql_fingerprint_row};
+const struct mvcc_digester sql_digester = {
+    .digest = digest_page, .fingerprint = sql_fingerprint_row, .filter = sql_filter_rows};

@@ -29,6 +29,12 @@ enum { A = 1, B = 2, AB = A | B };
 /* The search for children is validated by a predicate. TXN(0, B) writes another parent's child. */
 #define SEARCH_AND_DELETE                                                                          \
     { .reads = B, .searches = B, .writes = A, .deletes = A }
+/* Scans with a filter. What it writes matches the filters of the others. */
+#define FILTERED(what, to)                                                                         \
+    { .reads = (what), .filters = (what), .writes = (to), .matches = (to) }
+/* It writes nothing, so only the move of its snapshot is validated. */
+#define FILTER_AND_LOCK                                                                            \
+    { .reads = AB, .filters = A, .locks = B }
 #define CHECK_AND_READ                                                                             \
     { .reads = AB, .locks = AB, .checks = A }
 
@@ -52,6 +58,10 @@ static const struct model_options worlds[] = {
     {.programs = {SEARCH_AND_DELETE, INSERT_CHILD}, .joined = true, .elections = 1},
     {.programs = {SEARCH_AND_DELETE, TXN(A, B)}, .elections = 1},
     {.programs = {CHECK_AND_READ, {.writes = AB, .deletes = A}, TXN(0, A)}},
+    {.programs = {FILTERED(A, B), FILTERED(B, A)}, .joined = true, .elections = 1},
+    {.programs = {FILTERED(AB, A), TXN(A, B)}, .matching = B, .joined = true, .elections = 1},
+    {.programs = {FILTERED(AB, A), TXN(A, B)}, .matching = A},
+    {.programs = {FILTER_AND_LOCK, FILTERED(0, AB), TXN(0, A)}},
 };
 /* More of everything, for `make soak`. */
 static const struct model_options large_worlds[] = {
@@ -66,6 +76,8 @@ static const struct model_options large_worlds[] = {
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .elections = 1, .floors = 3, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(AB, AB), TXN(0, B)}, .elections = 1},
     {.programs = {INSERT_CHILD, SEARCH_AND_DELETE, TXN(0, B)}, .elections = 1},
+    {.programs = {FILTERED(A, B), FILTERED(B, A), TXN(0, A)}, .elections = 1},
+    {.programs = {FILTER_AND_LOCK, FILTERED(0, AB), TXN(0, AB)}},
     {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .elections = 1},
 };
 
@@ -124,6 +136,9 @@ static const struct model_options small_worlds[] = {
     {.programs = {INSERT_CHILD, DELETE_PARENT}},
     {.programs = {INSERT_CHILD, SEARCH_AND_DELETE}},
     {.programs = {INSERT_CHILD, SEARCH_AND_DELETE}, .elections = 1},
+    {.programs = {FILTERED(A, B), FILTERED(B, A)}},
+    {.programs = {FILTERED(A, A), TXN(A, A)}, .matching = A},
+    {.programs = {FILTER_AND_LOCK, FILTERED(0, AB), TXN(0, AB)}},
 };
 
 /* No world suits all rules: one needs an election, another one a third transaction. */
@@ -131,6 +146,7 @@ static size_t steps_to_go_wrong(enum model_rule rule, struct buf *story) {
     for (size_t i = 0; i < ARRAY_LEN(small_worlds); i++) {
         struct model_options options = small_worlds[i];
         size_t states, steps = 0;
+        if (strstr(rules[rule].name, "FILTERS") && !options.programs[0].filters) continue;
         options.without = rule;
         options.states_max = 1000 * 1000;
         buf_clear(story);

@@ -144,6 +144,9 @@ void read_with_lock(struct search *search, const struct world *world, int t, int
 
 static bool has_changed(const struct world *world, int t, int key) {
     const struct txn *txn = &world->txn[t];
+    if (has(txn->filters, key))
+        return filter_conflicts(world, t, key,
+                                dropped(world, MODEL_FILTERS_MOVE_AS_OF) ? UINT8_MAX : txn->target);
     if (needs_existence(world, t, key))
         return !is_live(world, newest_version(&world->place[key], txn->target), key);
     for (int u = 0; u < MODEL_TXNS; u++) {

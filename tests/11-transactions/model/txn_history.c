@@ -8,6 +8,8 @@
 
 static bool has_seen(const struct world *world, const struct txn *txn, int key, uint8_t version) {
     if (has(txn->searches, key)) return !is_match(world, version, key);
+    if (has(txn->filters, key) && !is_match(world, txn->saw[key], key))
+        return !is_match(world, version, key);
     if (!has(txn->checks, key)) return txn->saw[key] == version;
     return is_live(world, txn->saw[key], key) == is_live(world, version, key);
 }

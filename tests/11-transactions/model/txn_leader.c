@@ -141,6 +141,7 @@ static bool has_new_match(const struct world *world, int t, int key) {
 }
 
 static bool read_is_outdated(const struct world *world, int t, int key) {
+    if (has(world->txn[t].filters, key)) return filter_conflicts(world, t, key, UINT8_MAX);
     if (has(world->txn[t].searches, key))
         return !dropped(world, MODEL_PREDICATES_ARE_VALIDATED) && has_new_match(world, t, key);
     if (needs_existence(world, t, key))

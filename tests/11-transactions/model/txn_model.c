@@ -29,6 +29,7 @@ static struct txn transaction(const struct model_program *program) {
                         .checks = program->checks,
                         .deletes = program->deletes,
                         .searches = program->searches,
+                        .filters = program->filters,
                         .matches = program->matches,
                         .writes = program->writes,
                         .point = program->point,
@@ -38,6 +39,7 @@ static struct txn transaction(const struct model_program *program) {
 
 enum search_end model_run(const struct model_options *options, size_t *states, struct buf *story) {
     struct world first = {.joined = options->joined,
+                          .matching = options->matching,
                           .elections = options->elections,
                           .floors = options->floors,
                           .without = (uint8_t)options->without};

@@ -50,6 +50,10 @@ enum { MODEL_TXNS = 3, MODEL_KEYS = 2 };
       "a parent is deleted although it has a new child")                                           \
     X(PREDICATES_COME_BACK, 4, "a new leader restores the latches of predicates, too",             \
       "a parent is deleted although it has a new child")                                           \
+    X(FILTERS_TEST_NEW_ROWS, 4, "no row that has changed since a filtered scan passes the filter", \
+      "two writers each miss what the other one did")                                              \
+    X(FILTERS_TEST_OLD_ROWS, 4, "no row that passed the filter of a scan has changed since",       \
+      "an update is lost")                                                                         \
     X(READ_RANGES_STAY_LATCHED, 4, "ranges that were only read keep their latches as well",        \
       "two writers each miss what the other one did")                                              \
     X(ONE_TICKET, 4, "all ranges use the largest timestamp", "a reader sees half of a commit")     \
@@ -81,6 +85,8 @@ enum { MODEL_TXNS = 3, MODEL_KEYS = 2 };
       "two transactions wait for each other")                                                      \
     X(MOVES_ARE_CHECKED, 8, "a snapshot moves up if nothing that was read has changed",            \
       "a writer has seen half of another one's commit")                                            \
+    X(FILTERS_MOVE_AS_OF, 8, "filters are then tested as of the new snapshot, and not as of now",  \
+      "a reader sees half of a commit")                                                            \
     X(MOVES_TO_THE_READ, 8, "it moves only to the timestamp of the locking read",                  \
       "an update is lost")
 
@@ -99,7 +105,8 @@ struct model_program {
     uint8_t checks;   /* of the reads: it learns only whether the key exists */
     uint8_t deletes;  /* of the writes */
     uint8_t searches; /* of the reads: by a predicate; it rolls back if a row matches */
-    uint8_t matches;  /* of the writes: the new version matches that predicate */
+    uint8_t filters;  /* of the reads: it sees the row only if it matches */
+    uint8_t matches;  /* of the writes: the new version matches predicates and filters */
     bool point;       /* one read, of the newest version, without a snapshot */
     bool pieces;      /* too large for one entry: a PREPARE for each key, even within one range */
 };
@@ -107,6 +114,7 @@ struct model_program {
 struct model_options {
     struct model_program programs[MODEL_TXNS]; /* the oldest first; all 0: no such transaction */
     bool joined;                               /* both keys lie in one range, until it is split */
+    uint8_t matching;                          /* keys whose initial version matches */
     uint8_t elections;                         /* how often a range may change its leader */
     uint8_t floors;                            /* how often a range may raise its floor */
     bool repeats;                              /* a PREPARE may come a second time */

@@ -33,7 +33,15 @@ bool is_live(const struct world *world, uint8_t version, int key) {
 }
 
 bool is_match(const struct world *world, uint8_t version, int key) {
-    return version != 0 && has(world->txn[version - 1].matches, key);
+    return has(version == 0 ? world->matching : world->txn[version - 1].matches, key);
+}
+
+bool filter_conflicts(const struct world *world, int t, int key, uint8_t up_to) {
+    uint8_t before = newest_version(&world->place[key], world->txn[t].snapshot);
+    uint8_t after = newest_version(&world->place[key], up_to);
+    if (before == after) return false;
+    return (world->without != MODEL_FILTERS_TEST_OLD_ROWS && is_match(world, before, key)) ||
+           (world->without != MODEL_FILTERS_TEST_NEW_ROWS && is_match(world, after, key));
 }
 
 bool needs_existence(const struct world *world, int t, int key) {

@@ -17,7 +17,7 @@ enum record { NO_RECORD, PREPARED, REFUSED, DECIDED_COMMIT, DECIDED_ABORT, GONE 
 /* At its gateway. */
 struct txn {
     /* its program */
-    uint8_t reads, locks, checks, searches, writes, deletes, matches, point, pieces;
+    uint8_t reads, locks, checks, searches, filters, writes, deletes, matches, point, pieces;
     uint8_t phase;
     uint8_t snapshot;        /* the ticket at which it reads; 0: not drawn */
     uint8_t target;          /* MOVING: the one to which it moves up; 0: not drawn */
@@ -57,6 +57,7 @@ struct world {
     uint8_t deciding[MODEL_KEYS];           /* their DECIDE is in the log of this leader */
     uint8_t shown[MODEL_KEYS];              /* some node has their versions, maybe not this one */
     uint8_t behind[MODEL_KEYS][MODEL_TXNS]; /* their DECIDE is ahead of that one's proposal */
+    uint8_t matching;                       /* keys whose initial version matches */
     uint8_t joined;                         /* both keys lie in one range */
     uint8_t elections, floors;              /* that may still happen */
     uint8_t without;                        /* enum model_rule */
@@ -82,8 +83,10 @@ bool conflict(const struct txn *a, const struct txn *b, int key);
 uint8_t newest_version(const struct place *place, uint8_t up_to);
 /* Whether that version is not a deletion. */
 bool is_live(const struct world *world, uint8_t version, int key);
-/* Whether a search would return that version. The initial version does not match. */
+/* Whether a search would return that version. */
 bool is_match(const struct world *world, uint8_t version, int key);
+/* Whether the validation of a filtered read of the key fails, as of that ticket. */
+bool filter_conflicts(const struct world *world, int t, int key, uint8_t up_to);
 /* The transaction relies on the key's existence, and not on its value. */
 bool needs_existence(const struct world *world, int t, int key);
 uint8_t world_last_ticket(const struct world *world);

@@ -1,0 +1,19 @@
+/* leader_filter.h - the leader's side of filtered scans (txn_filter.h). */
+#ifndef CAIRN_LEADER_FILTER_H
+#define CAIRN_LEADER_FILTER_H
+
+#include "store.h"
+#include "txn.pb-c.h"
+
+/* The rows of a locking scan's page that must be locked. `options` may be NULL. */
+Cairn__KvScanReply leader_rows_to_lock(struct evaluation *evaluation,
+                                       const Cairn__TxnLockOptions *options,
+                                       Cairn__KvScanReply page);
+/* After the reads were validated, with their result in *changed. Sets it if a row has a version in
+ * (after, upto], and may pass a predicate's filter as of either timestamp. May be WOULD_BLOCK. */
+enum status leader_filters_changed(struct evaluation *evaluation,
+                                   Cairn__TxnPredicate *const *predicates, size_t count,
+                                   hlc_timestamp after, hlc_timestamp upto, bool *changed,
+                                   struct error *error) MUST_CHECK;
+
+#endif

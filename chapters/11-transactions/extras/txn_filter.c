@@ -1,0 +1,90 @@
+/* txn_filter.c - collects the spans of filtered scans, and adds them to commits and refreshes. */
+#include "txn_filter.h"
+
+#include <assert.h>
+
+#include "rpc.h"
+#include "txn_internal.h"
+
+/* Of one filter. Each span is sent with a copy of the program. */
+enum { SPANS_MAX = 256, SENT_BYTES_MAX = 4 * TXN_FILTER_BYTES_MAX };
+
+/* In the transaction's arena. */
+struct txn_filter {
+    struct slice program;
+    struct span *spans;
+    size_t span_count;
+};
+
+static struct txn_filter *filter_of(const struct txn *txn, unsigned flags) {
+    size_t number = flags >> TXN_FILTER_SHIFT;
+    assert(number >= 1 && number <= txn->lock_log.filter_count);
+    return &txn->lock_log.filters[number - 1];
+}
+
+bool txn_may_filter(const struct txn *txn) {
+    return txn->isolation == TXN_SERIALIZABLE && txn->lock_log.filter_count < TXN_FILTERS_MAX;
+}
+
+unsigned txn_add_filter(struct txn *txn, struct slice program) {
+    struct txn_lock_log *log = &txn->lock_log;
+    assert(txn_may_filter(txn) && program.len <= TXN_FILTER_BYTES_MAX);
+    ARENA_GROW(&txn->arena, log->filters, log->filter_count);
+    log->filters[log->filter_count++] =
+        (struct txn_filter){.program = arena_dup_slice(&txn->arena, program)};
+    return (unsigned)log->filter_count << TXN_FILTER_SHIFT;
+}
+
+struct slice txn_filter_program(const struct txn *txn, unsigned flags) {
+    return flags >> TXN_FILTER_SHIFT ? filter_of(txn, flags)->program : SLICE_EMPTY;
+}
+
+void txn_drop_filter(struct txn *txn, unsigned flags) {
+    struct txn_filter *filter = filter_of(txn, flags);
+    for (size_t i = 0; i < filter->span_count; i++)
+        read_set_add_range(&txn->reads, filter->spans[i].start, filter->spans[i].end);
+    *filter = (struct txn_filter){0};
+}
+
+/* The pages of a table's shards arrive interleaved, so a page may continue any of the spans. */
+bool txn_keep_filtered(struct txn *txn, unsigned flags, struct span page) {
+    if (txn_filter_program(txn, flags).len == 0) return false;
+    struct txn_filter *filter = filter_of(txn, flags);
+    for (size_t i = 0; i < filter->span_count; i++) {
+        struct slice *end = &filter->spans[i].end;
+        if (end->len == 0 || !slice_equal(*end, page.start)) continue;
+        *end = arena_dup_slice(&txn->arena, page.end);
+        return true;
+    }
+    size_t count = filter->span_count + 1;
+    if (count > SPANS_MAX || count * filter->program.len > SENT_BYTES_MAX) return false;
+    ARENA_GROW(&txn->arena, filter->spans, filter->span_count);
+    filter->spans[filter->span_count++] = span_range(0, arena_dup_slice(&txn->arena, page.start),
+                                                     arena_dup_slice(&txn->arena, page.end));
+    return true;
+}
+
+bool txn_filters_meet(const struct txn *txn, struct slice prefix) {
+    for (size_t f = 0; f < txn->lock_log.filter_count; f++) {
+        const struct txn_filter *filter = &txn->lock_log.filters[f];
+        for (size_t i = 0; i < filter->span_count; i++)
+            if (txn_span_meets(filter->spans[i].start, filter->spans[i].end, false, prefix))
+                return true;
+    }
+    return false;
+}
+
+void txn_split_filters(const struct txn *txn, struct txn_parts *parts) {
+    for (size_t f = 0; f < txn->lock_log.filter_count; f++) {
+        const struct txn_filter *filter = &txn->lock_log.filters[f];
+        Cairn__TxnSpan span = CAIRN__TXN_SPAN__INIT;
+        Cairn__TxnPredicate predicate = CAIRN__TXN_PREDICATE__INIT;
+        predicate.span = &span;
+        predicate.filter = rpc_bytes(filter->program);
+        for (size_t i = 0; i < filter->span_count; i++) {
+            span.start = rpc_bytes(filter->spans[i].start);
+            span.end = rpc_bytes(filter->spans[i].end);
+            txn_parts_add_predicate(parts, &predicate);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+/* sql_filter.h - the WHERE clause of an UPDATE or DELETE as a filter for txn_filter.h. */
+#ifndef CAIRN_SQL_FILTER_H
+#define CAIRN_SQL_FILTER_H
+
+#include "kv.pb-c.h"
+#include "sql_plan.h"
+
+/* Is it a scan of spans of the primary index, whose whole filter a range could repeat? */
+bool sql_filter_is_repeatable(const struct sql_plan *plan);
+/* Appends the program of such a scan, with parameters, now() and the like as constants. False if it
+ * is too large, needs the session's settings, or has a constant that fails. May suspend. */
+bool sql_filter_pack(const struct sql_plan *plan, struct sql_eval_context context,
+                     struct budget *memory, struct buf *out);
+/* mvcc_digester.filter. */
+size_t sql_filter_rows(struct slice program, Cairn__KvRow **rows, size_t count, struct pace *pace);
+
+#endif
