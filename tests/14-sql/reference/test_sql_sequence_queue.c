@@ -75,6 +75,49 @@ SQL_TEST("5", 0, a_group_respects_the_maximum_and_the_cache_of_its_sequence) {
     assert_answer_has("<1 2 3 4 10 20 30 40 50 60 70 80 90 100>", client, VALUES);
 }
 
+/* Caller i inserts 2 + i % 3 rows, 59 in all. Returns how many reached the maximum. */
+static unsigned insert_batches(struct client *client) {
+    static const char *const scripts[] = {"INSERT INTO t (place) VALUES (1), (2)",
+                                          "INSERT INTO t (place) VALUES (1), (2), (3)",
+                                          "INSERT INTO t (place) SELECT generate_series(1, 4)"};
+    static struct caller callers[CALLERS];
+    unsigned refused = 0;
+    run(client, "BEGIN; ALTER SEQUENCE a RESTART");
+    for (size_t i = 0; i < CALLERS; i++)
+        begin_call(client, &callers[i], scripts[i % 3]);
+    for (int turn = 0; turn < 1000; turn++)
+        assert_status(STATUS_OK, co_yield());
+    assert_answer("ROLLBACK\n", client, "ROLLBACK");
+    for (size_t i = 0; i < CALLERS; i++) {
+        while (callers[i].answer == NULL)
+            assert_status(STATUS_OK, co_yield());
+        if (strstr(callers[i].answer, "INSERT"))
+            assert_answer_has("\nt\n", &callers[i].client,
+                              "SELECT max(n) = lastval() AND min(n - place) = max(n - place) FROM "
+                              "t WHERE pid = pg_backend_pid()");
+        refused += end_call(&callers[i], "2200H");
+    }
+    return refused;
+}
+
+#define BATCH_TABLE                                                                                \
+    "CREATE TABLE t (n int PRIMARY KEY DEFAULT nextval('a'), place int, pid int DEFAULT "          \
+    "pg_backend_pid())"
+
+SQL_TEST("5", 0, inserts_of_several_rows_share_commits_and_get_consecutive_values) {
+    run(client, "CREATE SEQUENCE a;" BATCH_TABLE);
+    uint64_t before = commits(client);
+    assert_int_equal(0, insert_batches(client));
+    assert_in_range(commits(client) - before - CALLERS, 1, 3);
+    assert_answer_has("59 60", client, "SELECT count(*) || ' ' || nextval('a') FROM t");
+}
+
+SQL_TEST("5", 0, a_batch_that_exceeds_the_maximum_takes_no_values) {
+    run(client, "CREATE SEQUENCE a MAXVALUE 58;" BATCH_TABLE);
+    assert_int_equal(1, insert_batches(client));
+    assert_answer_has("\nt\n", client, "SELECT count(*) + 1 = nextval('a') FROM t");
+}
+
 SQL_TEST("5", 0, a_timeout_ends_one_call_and_the_others_go_on) {
     static struct caller first, second, third, fourth;
     run(client, "CREATE SEQUENCE a");
