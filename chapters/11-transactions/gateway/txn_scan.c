@@ -2,12 +2,15 @@
  *
  * A page from the leader covers a piece of the range: up to the resume key, or to the end. Own
  * writes are merged within that piece only, so that order is kept page by page. The cursor reads
- * a page itself unless read-ahead (txn_ahead.h) provides it. */
+ * a page itself unless read-ahead (txn_ahead.h) provides it.
+ *
+ * A reader that wants few rows has small pages. If own deletions hide them, the cursor asks for
+ * larger ones, and cuts the piece after the first visible row: the rest must cause no conflict. */
 #include <assert.h>
 
 #include "leader_commands.h"
 #include "mem.h"
-#include "mvcc.h"
+#include "mvcc_commands.h"
 #include "mvcc_gaps.h"
 #include "rpc.h"
 #include "txn_ahead.h"
@@ -21,6 +24,7 @@ struct txn_cursor {
     unsigned flags;
     uint64_t remaining; /* rows that may still be returned; UINT64_MAX: no limit */
     uint32_t page_rows;
+    uint32_t hidden_rows; /* by own deletions since the last row returned, at most a full page */
     struct buf program;
     uint64_t upto; /* own writes numbered above are not seen */
     void (*on_progress)(void *arg);
@@ -152,14 +156,22 @@ static bool is_memory_short(const struct txn_cursor *cursor) {
     return budget_exceeded(replies, replies->limit_bytes / 2) != NULL;
 }
 
+static uint32_t rows_wanted(const struct txn_cursor *cursor) {
+    return cursor->remaining < cursor->page_rows ? (uint32_t)cursor->remaining : cursor->page_rows;
+}
+
+/* Never for a locking scan, which would lock rows that nobody wants. */
+static bool enlarges_page(const struct txn_cursor *cursor) {
+    return cursor->hidden_rows > rows_wanted(cursor) && !(cursor->flags & TXN_FOR_UPDATE);
+}
+
 /* The request for all that is left, regardless of borders and fences. */
 static Cairn__KvScan rest_of(const struct txn_cursor *cursor) {
     Cairn__KvScan scan = cursor->base;
     scan.read_timestamp = txn_moment_of(cursor->txn, buf_slice(&cursor->start));
     scan.start = rpc_bytes(buf_slice(&cursor->start));
     scan.end = rpc_bytes(buf_slice(&cursor->end));
-    scan.limit_rows =
-        cursor->remaining < cursor->page_rows ? (uint32_t)cursor->remaining : cursor->page_rows;
+    scan.limit_rows = enlarges_page(cursor) ? cursor->hidden_rows : rows_wanted(cursor);
     scan.limit_bytes = PAGE_BYTES;
     scan.program = rpc_bytes(buf_slice(&cursor->program));
     mvcc_gaps_trim(&scan);
@@ -221,20 +233,19 @@ static enum status call_scan(struct txn_cursor *cursor, bool is_small, Cairn__Kv
     return STATUS_OK;
 }
 
+static void end_piece_at(struct txn_cursor *cursor, struct slice resume) {
+    set(cursor->reverse ? &cursor->piece_start : &cursor->piece_end, resume);
+    set(cursor->reverse ? &cursor->end : &cursor->start, resume);
+    cursor->exhausted = false;
+}
+
 /* The piece that the reply covers becomes the current one, the rest is what remains to be asked. */
 static void divide(struct txn_cursor *cursor, const Cairn__KvScanReply *reply) {
     struct slice resume = reply->more ? rpc_slice(reply->resume_key) : buf_slice(&cursor->border);
     set(&cursor->piece_start, buf_slice(&cursor->start));
     set(&cursor->piece_end, buf_slice(&cursor->end));
-    if (!reply->more && !cursor->has_border) {
-        cursor->exhausted = true;
-    } else if (cursor->reverse) {
-        set(&cursor->piece_start, resume);
-        set(&cursor->end, resume);
-    } else {
-        set(&cursor->piece_end, resume);
-        set(&cursor->start, resume);
-    }
+    cursor->exhausted = !reply->more && !cursor->has_border;
+    if (!cursor->exhausted) end_piece_at(cursor, resume);
 }
 
 static enum status ask_range(struct txn_cursor *cursor, Cairn__KvScanReply **reply,
@@ -283,7 +294,7 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     arena_reset(&cursor->arena);
     cursor->page = NULL;
     Cairn__KvScanReply *reply = NULL;
-    TRY(take_ahead(cursor, &reply, error));
+    if (!enlarges_page(cursor)) TRY(take_ahead(cursor, &reply, error));
     if (reply == NULL) TRY(ask_range(cursor, &reply, error));
     if (reply->more && reply->resume_key.len == 0)
         return error_set(error, STATUS_INVALID, "the leader's page does not say where it ends");
@@ -292,7 +303,6 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     if (txn_moment_of(txn, buf_slice(&cursor->start)) <= txn->read_timestamp)
         TRY(txn_reconcile(txn, cursor->flags, reply->newest, reply->read_timestamp, error));
     divide(cursor, reply);
-    keep_spans(cursor, reply);
     cursor->page = reply;
     cursor->page_next = 0;
     /* Pieces are adjacent. Seeking again would step over all later writes once for every page. */
@@ -321,6 +331,7 @@ static void emit(struct txn_cursor *cursor, size_t *count, struct slice key, str
     MEM_GROW(cursor->rows, *count, cursor->row_capacity);
     cursor->rows[(*count)++] = (struct txn_row){key, value};
     if (cursor->remaining != UINT64_MAX) cursor->remaining--;
+    cursor->hidden_rows = 0;
 }
 
 /* Takes the smaller (reverse: larger) of both heads; where they are equal, the own write counts.
@@ -342,9 +353,28 @@ static bool merge_one(struct txn_cursor *cursor, size_t *count) {
         return true;
     }
     const struct write_version *version = write_iterator_version(&cursor->own);
+    if (order == 0 && cursor->hidden_rows < MVCC_MAX_PAGE_ROWS) cursor->hidden_rows++;
     if (!version->deleted) emit(cursor, count, own_key, write_version_value(version));
     write_iterator_next(&cursor->own, cursor->reverse);
     return true;
+}
+
+/* Fetches a piece, and adds it to the read set. The rest of an enlarged page is dropped, because
+ * nothing would validate its rows if the snapshot moved. */
+static enum status next_piece(struct txn_cursor *cursor, size_t *count, struct error *error) {
+    TRY(fetch(cursor, error));
+    const Cairn__KvScanReply *page = cursor->page;
+    if (enlarges_page(cursor)) {
+        while (*count == 0 && merge_one(cursor, count))
+            continue;
+        if (*count > 0)
+            end_piece_at(cursor,
+                         mvcc_resume_key(&cursor->arena, cursor->reverse, cursor->rows[0].key));
+        cursor->page = NULL;
+        txn_ahead_drop(&cursor->ahead);
+    }
+    keep_spans(cursor, page);
+    return STATUS_OK;
 }
 
 static enum status next_page(struct txn_cursor *cursor, size_t *count, struct error *error) {
@@ -355,7 +385,7 @@ static enum status next_page(struct txn_cursor *cursor, size_t *count, struct er
         }
         if (*count > 0 || cursor->remaining == 0) return STATUS_OK;
         if (cursor->exhausted) return STATUS_OK;
-        enum status status = fetch(cursor, error);
+        enum status status = next_piece(cursor, count, error);
         if (status == STATUS_OK) continue;
         txn_ahead_drop(&cursor->ahead); /* it may be a page further than the cursor */
         if (status == STATUS_TOO_LARGE) buf_clear(&cursor->program);
