@@ -3,6 +3,7 @@ from cairntest.check import equal, test, within
 from cairntest.processes import until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, NEWEST, cairn, check_keys,
                       cluster_of, expected, fingerprint, for_later_releases, levels, run_checks, unpack)
+from stored_json import check_documents
 
 
 @for_later_releases
@@ -11,6 +12,7 @@ def directories_of_level_n_open_on_every_engine_and_stay_at_that_level(release, 
         with cluster_of("", nodes, [f"--engine={engine}"], unpack(release, layout)) as cluster:
             equal(expected(release), run_checks(release, cluster[nodes]), layout)
             check_keys(cluster[nodes])
+            check_documents(cluster[nodes], "samples", "p")
             until(f"{layout}: level {level}", lambda: levels(cluster) == [(NEWEST, level, level)] * nodes)
             cairn(cluster, 0, "check")
 
@@ -70,6 +72,7 @@ def directories_of_level_0_open_on_every_engine_and_stay_at_that_level():
         if nodes == 1:
             with cluster_of("", 1, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
                 equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[1]), layout)
+                check_documents(cluster[1], "samples", "p")
                 equal([(NEWEST, "0", "0")], levels(cluster), layout)
 
 

@@ -7,6 +7,7 @@ from cairntest.check import equal, fails, say, within
 from cairntest.processes import TABLES, until
 from releases import (LAYOUTS, LEVEL_0, NEWEST, ReleaseNode, cairn, check_keys, cluster_of, expected,
                       for_later_releases, levels, run_checks, run_script, truncate_log, with_binaries, write_keys)
+from stored_json import check_documents, store_documents
 
 ROUNDS = int(os.environ.get("RELEASES_ROUNDS", "1"))
 OLD, NEW = LEVEL_0, ""
@@ -115,6 +116,13 @@ def the_binary_of_level_n_reads_what_this_build_wrote_at_that_level(release, lev
         run_script(release, "tail.sql", node)
         equal(expected(release), run_checks(release, replace(node, release)))
         check_keys(node)
+
+
+@functools.partial(for_later_releases, register=with_binaries)
+def random_jsonb_of_level_n_reads_as_the_full_parser_reads_it(release, _level):
+    with cluster_of(release, 1) as cluster:
+        store_documents(cluster[1])
+        check_documents(replace(cluster[1], NEW))
 
 
 @with_binaries

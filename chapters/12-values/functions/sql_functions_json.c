@@ -1,64 +1,79 @@
 /* sql_functions_json.c - json and jsonb: their parts, and what jsonb contains. Both are texts
  * (sql_json.h), so that one function serves both. */
 #include "sql_array.h"
-#include "sql_json.h"
+#include "sql_json_internal.h"
 #include "sql_registry.h"
 
-static enum status parse(struct sql_eval_context *context, const struct sql_datum *value,
-                         struct json **out, struct sql_error *error) {
-    return json_parse(context->arena, value->text, out, error);
+/* The text, ready for a scan. Type json admits escapes that stand for no text, such as \u0000.
+ * They are an error wherever they are, as in PostgreSQL. */
+static enum status text_of(struct arena *arena, const struct sql_datum *value, struct slice *out,
+                           struct sql_error *error) {
+    struct json *ignored;
+    *out = json_trim(value->text);
+    if (value->type == SQL_JSONB || !memchr(out->data, '\\', out->len)) return STATUS_OK;
+    return json_parse(arena, *out, &ignored, error);
 }
 
 /* ---- parts ---------------------------------------------------------------------------------- */
 
 /* A part as a value of json, or (`as_text`) as what it stands for: then null is NULL. */
-static enum status give(const struct json *part, bool as_text, struct sql_datum *out) {
-    out->is_null = part == NULL || (as_text && part->kind == JSON_NULL);
-    if (out->is_null) return STATUS_OK;
-    out->text = as_text && part->kind == JSON_STRING ? part->text : part->source;
-    return STATUS_OK;
+static enum status give(struct arena *arena, struct slice part, bool as_text, struct sql_datum *out,
+                        struct sql_error *error) {
+    enum json_kind kind = json_kind_of(part);
+    out->is_null = part.len == 0 || (as_text && kind == JSON_NULL);
+    out->text = part;
+    if (as_text && kind == JSON_STRING) TRY(json_scan_string(arena, part, &out->text, error));
+    return sql_arena_check(arena, error);
 }
 
 /* A step of a path: a member's name, or an element's number as text. */
-static const struct json *step(const struct json *node, struct slice name) {
+static enum status step(struct arena *arena, enum sql_type type, struct slice name,
+                        struct slice *at, struct sql_error *error) {
     struct sql_datum number;
     struct sql_error ignored;
-    if (node->kind != JSON_ARRAY) return json_member(node, name);
-    if (sql_datum_parse(NULL, NULL, SQL_TYPED(SQL_INT4), name, &number, &ignored) != STATUS_OK)
-        return NULL;
-    return json_element(node, number.integer);
+    if (json_kind_of(*at) != JSON_ARRAY)
+        return json_scan_member(arena, *at, name, type == SQL_JSONB, at, error);
+    enum status status = sql_datum_parse(NULL, NULL, SQL_TYPED(SQL_INT4), name, &number, &ignored);
+    *at = status == STATUS_OK ? json_scan_element(arena_pace(arena), *at, number.integer)
+                              : SLICE_EMPTY;
+    return STATUS_OK;
 }
 
 static enum status follow(struct sql_eval_context *context, const struct sql_datum *value,
                           const struct sql_datum *names, uint32_t count, bool as_text,
                           struct sql_datum *out, struct sql_error *error) {
-    struct json *top;
-    TRY(parse(context, value, &top, error));
-    const struct json *at = top;
-    for (uint32_t i = 0; i < count && at != NULL; i++)
-        at = names[i].is_null ? NULL : step(at, names[i].text);
-    return give(at, as_text, out);
+    struct slice at;
+    TRY(text_of(context->arena, value, &at, error));
+    for (uint32_t i = 0; i < count && at.len > 0; i++) {
+        if (names[i].is_null) return give(context->arena, SLICE_EMPTY, as_text, out, error);
+        TRY(step(context->arena, value->type, names[i].text, &at, error));
+    }
+    return give(context->arena, at, as_text, out, error);
+}
+
+static enum status member_of(struct arena *arena, const struct sql_datum *args, bool as_text,
+                             struct sql_datum *out, struct sql_error *error) {
+    struct slice at;
+    TRY(text_of(arena, &args[0], &at, error));
+    TRY(json_scan_member(arena, at, args[1].text, args[0].type == SQL_JSONB, &at, error));
+    return give(arena, at, as_text, out, error);
 }
 
 /* A scalar of jsonb counts as an array of one. */
-static const struct json *element_of(const struct json *top, const struct sql_datum *args) {
-    bool scalar = args[0].type == SQL_JSONB && top->kind < JSON_ARRAY;
-    if (scalar && (args[1].integer == 0 || args[1].integer == -1)) return top;
-    return json_element(top, args[1].integer);
+static enum status element_of(struct arena *arena, const struct sql_datum *args, bool as_text,
+                              struct sql_datum *out, struct sql_error *error) {
+    struct slice at;
+    TRY(text_of(arena, &args[0], &at, error));
+    bool scalar = args[0].type == SQL_JSONB && json_kind_of(at) < JSON_ARRAY;
+    if (!scalar || (args[1].integer != 0 && args[1].integer != -1))
+        at = json_scan_element(arena_pace(arena), at, args[1].integer);
+    return give(arena, at, as_text, out, error);
 }
 
 /* -> and #> and json_extract_path, and their other halves. */
 #define PARTS(member, element, path, extract, as_text)                                             \
-    SCALAR(member) {                                                                               \
-        struct json *top;                                                                          \
-        TRY(parse(context, &args[0], &top, error));                                                \
-        return give(json_member(top, args[1].text), as_text, out);                                 \
-    }                                                                                              \
-    SCALAR(element) {                                                                              \
-        struct json *top;                                                                          \
-        TRY(parse(context, &args[0], &top, error));                                                \
-        return give(element_of(top, args), as_text, out);                                          \
-    }                                                                                              \
+    SCALAR(member) { return member_of(context->arena, args, as_text, out, error); }                \
+    SCALAR(element) { return element_of(context->arena, args, as_text, out, error); }              \
     SCALAR(path) {                                                                                 \
         struct sql_array names;                                                                    \
         TRY(sql_array_open(context->arena, &args[1], &names, error));                              \
@@ -74,19 +89,16 @@ PARTS(member_text, element_text, path_text, extract_text, true)
 SCALAR(type_of) {
     static const char *const names[] = {"null",    "string", "number", "boolean",
                                         "boolean", "array",  "object"};
-    struct json *top;
-    TRY(parse(context, &args[0], &top, error));
-    out->text = slice_of_string(names[top->kind]);
+    out->text = slice_of_string(names[json_kind_of(json_trim(args[0].text))]);
     return STATUS_OK;
 }
 
 SCALAR(array_length) {
-    struct json *top;
-    TRY(parse(context, &args[0], &top, error));
-    out->integer = top->count;
-    if (top->kind == JSON_ARRAY) return STATUS_OK;
+    struct slice text = json_trim(args[0].text);
+    out->integer = json_scan_count(arena_pace(context->arena), text);
+    if (json_kind_of(text) == JSON_ARRAY) return sql_arena_check(context->arena, error);
     return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE, "cannot get array length of %s",
-                         top->kind == JSON_OBJECT ? "a non-array" : "a scalar");
+                         json_kind_of(text) == JSON_OBJECT ? "a non-array" : "a scalar");
 }
 
 /* ---- containment ---------------------------------------------------------------------------- */
@@ -134,64 +146,78 @@ static enum status contains(struct arena *arena, const struct json *a, const str
     return STATUS_OK;
 }
 
-/* An array contains a scalar, too, but only at the top. */
+/* Parses only the members of `a` that `b` names. Each costs a scan, so they must be few. An array
+ * contains a scalar, too, but only at the top. */
+static enum status text_contains(struct arena *arena, struct slice a, const struct json *b,
+                                 uint32_t depth, bool *out, struct sql_error *error) {
+    enum { SCANS_MAX = 6 };
+    if (b->kind != JSON_OBJECT || depth + b->count > SCANS_MAX) {
+        struct json *whole;
+        TRY(json_parse(arena, a, &whole, error));
+        if (depth == 0 && whole->kind == JSON_ARRAY && b->kind < JSON_ARRAY)
+            return has_element(arena, whole, b, depth, out, error);
+        return contains(arena, whole, b, depth, out, error);
+    }
+    *out = json_kind_of(a) == JSON_OBJECT;
+    for (const struct json *at = b->first; at != NULL && *out; at = at->next) {
+        struct slice member;
+        TRY(json_scan_member(arena, a, at->name, true, &member, error));
+        *out = member.len > 0;
+        if (*out) TRY(text_contains(arena, member, at, depth + 1, out, error));
+    }
+    return STATUS_OK;
+}
+
 static enum status test_contains(struct sql_eval_context *context, const struct sql_datum *a,
                                  const struct sql_datum *b, bool *out, struct sql_error *error) {
-    struct json *whole, *part;
-    TRY(parse(context, a, &whole, error));
-    TRY(parse(context, b, &part, error));
-    if (whole->kind == JSON_ARRAY && part->kind < JSON_ARRAY)
-        return has_element(context->arena, whole, part, 0, out, error);
-    return contains(context->arena, whole, part, 0, out, error);
+    struct json *part;
+    TRY(json_parse(context->arena, b->text, &part, error));
+    return text_contains(context->arena, a->text, part, 0, out, error);
 }
 
 SCALAR(contains_value) { return test_contains(context, &args[0], &args[1], &out->boolean, error); }
 
 SCALAR(contained_by) { return test_contains(context, &args[1], &args[0], &out->boolean, error); }
 
-/* A member's name, or a string in an array, or the string itself. */
-static bool has_key(const struct json *top, struct slice name) {
-    if (top->kind == JSON_STRING) return slice_equal(top->text, name);
-    if (top->kind != JSON_ARRAY) return json_member(top, name) != NULL;
-    for (const struct json *at = top->first; at != NULL; at = at->next) {
-        if (at->kind == JSON_STRING && slice_equal(at->text, name)) return true;
+/* Does the text have `wanted` of the names? A key is a member's name, or a string in an array, or
+ * the string itself. The names that are found become NULL. */
+static enum status has_keys(struct arena *arena, struct slice text, struct sql_array names,
+                            uint32_t wanted, bool *out, struct sql_error *error) {
+    struct json_scan scan = json_scan_of(arena_pace(arena), text);
+    if (json_kind_of(text) == JSON_STRING) scan.rest = text;
+    while (wanted > 0 && json_scan_next(&scan) && pace_step(scan.pace, names.count)) {
+        struct slice key = scan.is_object ? scan.name : scan.value;
+        if (json_kind_of(key) != JSON_STRING) continue;
+        TRY(json_scan_string(arena, key, &key, error));
+        for (uint32_t i = 0; i < names.count && wanted > 0; i++) {
+            if (names.elements[i].is_null || !slice_equal(names.elements[i].text, key)) continue;
+            names.elements[i].is_null = true;
+            wanted--;
+        }
     }
-    return false;
+    *out = wanted == 0;
+    return sql_arena_check(arena, error);
 }
 
 SCALAR(exists) {
-    struct json *top;
-    TRY(parse(context, &args[0], &top, error));
-    out->boolean = has_key(top, args[1].text);
-    return STATUS_OK;
-}
-
-static enum status count_keys(struct sql_eval_context *context, const struct sql_datum *args,
-                              uint32_t *there, uint32_t *missing, struct sql_error *error) {
-    struct json *top;
-    struct sql_array names;
-    *there = *missing = 0;
-    TRY(parse(context, &args[0], &top, error));
-    TRY(sql_array_open(context->arena, &args[1], &names, error));
-    for (uint32_t i = 0; i < names.count; i++) {
-        if (!pace_step(arena_pace(context->arena), top->count + 1)) break;
-        if (!names.elements[i].is_null) ++*(has_key(top, names.elements[i].text) ? there : missing);
-    }
-    return STATUS_OK;
+    struct sql_datum name = args[1];
+    struct sql_array names = sql_array_of(SQL_TEXT, &name, 1);
+    return has_keys(context->arena, args[0].text, names, 1, &out->boolean, error);
 }
 
 SCALAR(exists_any) {
-    uint32_t there, missing;
-    TRY(count_keys(context, args, &there, &missing, error));
-    out->boolean = there > 0;
-    return STATUS_OK;
+    struct sql_array names;
+    TRY(sql_array_open(context->arena, &args[1], &names, error));
+    return has_keys(context->arena, args[0].text, names, 1, &out->boolean, error);
 }
 
 SCALAR(exists_all) {
-    uint32_t there, missing;
-    TRY(count_keys(context, args, &there, &missing, error));
-    out->boolean = missing == 0;
-    return STATUS_OK;
+    struct sql_array names;
+    uint32_t wanted = 0;
+    TRY(sql_array_open(context->arena, &args[1], &names, error));
+    for (uint32_t i = 0; i < names.count; i++)
+        wanted += !names.elements[i].is_null;
+    return has_keys(context->arena, args[0].text, names, wanted, &out->boolean, error);
 }
 
 /* ---- the table ------------------------------------------------------------------------------ */

@@ -5,6 +5,7 @@
 
 #include "codec.h"
 #include "numeric.h"
+#include "sql_json_internal.h"
 #include "sql_text.h"
 
 /* ---- strings -------------------------------------------------------------------------------- */
@@ -282,12 +283,6 @@ static struct slice behind(struct slice text, struct slice token) {
     return text.len > 0 && text.data[0] == ' ' ? slice_from(text, 1) : text;
 }
 
-static enum json_kind kind_of_token(uint8_t c) {
-    static const char first[] = "n\"0ft[{"; /* as enum json_kind; all numbers are alike */
-    const char *kind = strchr(first, c);
-    return kind != NULL ? (enum json_kind)(kind - first) : JSON_NUMBER;
-}
-
 static void put_sorted_string(struct slice source, struct buf *out) {
     struct buf text = BUF_INIT;
     for (size_t i = 1; i < source.len - 1; i++) {
@@ -336,7 +331,7 @@ void json_put_sorted(struct slice text, struct buf *out) {
         }
         uint8_t *count = open > 0 ? out->data + open + LINK_BYTES : NULL;
         if (count != NULL) store_u32be(count, load_u32be(count) + 1);
-        enum json_kind kind = kind_of_token(c);
+        enum json_kind kind = json_kind_of(token);
         put_u8(out, (uint8_t)kind);
         if (kind == JSON_STRING) put_sorted_string(token, out);
         if (kind == JSON_NUMBER) put_sorted_number(token, out);

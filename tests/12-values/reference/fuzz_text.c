@@ -6,6 +6,7 @@
 
 #include "mem.h"
 #include "sql_encoding.h"
+#include "sql_json_internal.h"
 
 bool fuzz_datetime(uint8_t choice, struct slice text) {
     static const enum sql_type types[] = {SQL_INTERVAL, SQL_DATE, SQL_TIMESTAMP, SQL_TIMESTAMPTZ};
@@ -90,6 +91,56 @@ bool fuzz_encoding(uint8_t choice, struct slice text) {
     return valid;
 }
 
+static struct slice source_of(const struct json *node) { return node ? node->source : SLICE_EMPTY; }
+
+static void compare_member(struct arena *arena, const struct json *node, struct slice name,
+                           bool is_canonical) {
+    struct slice found;
+    enum status status =
+        json_scan_member(arena, node->source, name, is_canonical, &found, &(struct sql_error){0});
+    assert(status == STATUS_OK && slice_equal(found, source_of(json_member(node, name))));
+}
+
+static void compare_scans(struct arena *arena, const struct json *node, bool is_canonical,
+                          unsigned depth) {
+    assert(json_kind_of(node->source) == node->kind);
+    assert(json_scan_count(NULL, node->source) == node->count);
+    for (int64_t i = -6; i < 6; i++)
+        assert(slice_equal(json_scan_element(NULL, node->source, i),
+                           source_of(json_element(node, i))));
+    compare_member(arena, node, SLICE_LITERAL("a"), is_canonical);
+    if (node->kind < JSON_ARRAY || depth == 8) return;
+    for (const struct json *at = node->first; at; at = at->next) {
+        compare_member(arena, node, at->name, is_canonical);
+        compare_scans(arena, at, is_canonical, depth + 1);
+    }
+}
+
+bool fuzz_json_scan(struct slice text) {
+    enum { CANONICAL_BYTES_MAX = 1 << 16 }; /* 1e99999 is written out */
+    struct arena arena = {0};
+    struct sql_error error = {0};
+    struct buf canonical = BUF_INIT;
+    struct slice found = json_scan_element(NULL, json_trim(text), -1);
+    struct json *top;
+    enum status status = json_scan_member(&arena, json_trim(text), found, false, &found, &error);
+    bool valid = text.len > 0 && !memchr(text.data, 0, text.len) &&
+                 json_parse(&arena, text, &top, &error) == STATUS_OK;
+    if (valid) {
+        assert(status == STATUS_OK && slice_equal(json_trim(text), top->source));
+        compare_scans(&arena, top, false, 0);
+    }
+    if (valid && json_put_canonical(&arena, text, &canonical, &error) == STATUS_OK &&
+        canonical.len < CANONICAL_BYTES_MAX) {
+        status = json_parse(&arena, buf_slice(&canonical), &top, &error);
+        assert(status == STATUS_OK);
+        compare_scans(&arena, top, true, 0);
+    }
+    buf_deinit(&canonical);
+    arena_deinit(&arena);
+    return valid;
+}
+
 #ifdef CAIRN_LIBFUZZER
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (size == 0) return 0;
@@ -97,6 +148,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     (void)fuzz_network(data[0], slice_of(data + 1, size - 1));
     (void)fuzz_round_trip(data[0] % 2 ? SQL_JSONPATH : SQL_VARBIT, slice_of(data + 1, size - 1));
     (void)fuzz_encoding(data[0], slice_of(data + 1, size - 1));
+    (void)fuzz_json_scan(slice_of(data + 1, size - 1));
     return 0;
 }
 #endif

@@ -13,5 +13,7 @@ bool fuzz_network(uint8_t choice, struct slice text);
 bool fuzz_round_trip(enum sql_type chosen, struct slice text);
 /* `choice` selects the encoding. */
 bool fuzz_encoding(uint8_t choice, struct slice text);
+/* Scans any text. If it is JSON, the scans must agree with the parser, in canonical form too. */
+bool fuzz_json_scan(struct slice text);
 
 #endif
