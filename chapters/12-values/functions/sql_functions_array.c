@@ -1,9 +1,9 @@
 /* sql_functions_array.c - operators and functions on arrays.
  *
- * Each opens its arrays, works on their elements, and closes a result. Constructs with a syntax of
+ * Most open their arrays, work on the elements, and close a result. Constructs with a syntax of
  * their own have names here that no call can spell without quotes: ARRAY, [] and [:]. */
 #include "row_codec.h"
-#include "sql_array.h"
+#include "sql_array_internal.h"
 #include "sql_registry.h"
 
 /* Of a strict function: never NULL. */
@@ -103,21 +103,6 @@ SCALAR(fill) {
     return close(context, &array, out, error);
 }
 
-/* `after` behind `before`; both have the shape that this takes. */
-static enum status join(struct sql_eval_context *context, const struct sql_array *before,
-                        const struct sql_array *after, struct sql_array *out,
-                        struct sql_error *error) {
-    uint32_t count = before->count + after->count;
-    TRY(sql_budget_check(context->arena->budget, count * sizeof(struct sql_datum), error));
-    out->elements = ARENA_ARRAY(context->arena, struct sql_datum, count + 1);
-    out->count = count;
-    memcpy(out->elements, before->elements, before->count * sizeof *out->elements);
-    if (after->count > 0)
-        memcpy(out->elements + before->count, after->elements,
-               after->count * sizeof *out->elements);
-    return STATUS_OK;
-}
-
 /* Not strict: what is NULL adds nothing. */
 SCALAR(concatenate) {
     struct sql_array left, right;
@@ -125,8 +110,8 @@ SCALAR(concatenate) {
         *out = args[args[0].is_null];
         return STATUS_OK;
     }
-    TRY(open(context, &args[0], &left, error));
-    TRY(open(context, &args[1], &right, error));
+    (void)sql_array_read(&args[0], &left);
+    (void)sql_array_read(&args[1], &right);
     if (left.count == 0 || right.count == 0) {
         *out = args[left.count == 0];
         return STATUS_OK;
@@ -144,25 +129,24 @@ SCALAR(concatenate) {
                         error);
     struct sql_array whole = b >= a ? left : right; /* the one with more dimensions, or the left */
     whole.lengths[0] = (a > 0 ? 1 : left.lengths[0]) + (b > 0 ? 1 : right.lengths[0]);
-    TRY(join(context, &left, &right, &whole, error));
-    return close(context, &whole, out, error);
+    return sql_array_join(context->arena, &whole, &args[0], &args[1], out, error);
 }
 
 static enum status add(struct sql_eval_context *context, const struct sql_datum *array,
                        const struct sql_datum *element, bool behind, struct sql_datum *out,
                        struct sql_error *error) {
     struct sql_datum copy = *element;
-    struct sql_array one = sql_array_of(sql_type_element(out->type), &copy, 1);
-    struct sql_array old = one;
-    old.count = old.lengths[0] = 0;
-    if (!array->is_null) TRY(open(context, array, &old, error));
+    struct sql_array old = {0}, one = sql_array_of(sql_type_element(out->type), &copy, 1);
+    if (array->is_null) return close(context, &one, out, error);
+    (void)sql_array_read(array, &old);
     if (old.dimensions > 1)
         return sql_error_set(error, "22000", "argument must be empty or one-dimensional array");
-    if (old.count > 0) one.first[0] = old.first[0];
-    struct sql_array whole = one;
-    whole.lengths[0] += old.count;
-    TRY(join(context, behind ? &old : &one, behind ? &one : &old, &whole, error));
-    return close(context, &whole, out, error);
+    struct sql_datum added;
+    TRY(close(context, &one, &added, error));
+    struct sql_array whole = sql_array_of(one.element, NULL, old.count + 1);
+    if (old.count > 0) whole.first[0] = old.first[0];
+    return sql_array_join(context->arena, &whole, behind ? array : &added, behind ? &added : array,
+                          out, error);
 }
 
 SCALAR(append) { return add(context, &args[0], &args[1], true, out, error); }
@@ -324,8 +308,9 @@ SCALAR(subscript) {
         index = index * array.lengths[d] + (uint64_t)i;
     }
     if (out->is_null) return STATUS_OK;
-    for (uint64_t i = 0; i <= index; i++)
-        *out = row_element_get(&reader, array.element, context->arena);
+    pace_give_way(arena_pace(context->arena), index);
+    sql_array_skip(&reader, array.element, index);
+    *out = row_element_get(&reader, array.element, context->arena);
     return STATUS_OK;
 }
 
