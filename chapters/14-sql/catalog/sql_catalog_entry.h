@@ -17,6 +17,13 @@ enum entry_state {
     ENTRY_SUPERSEDED /* by a copy that differs in its statistics at most */
 };
 
+/* Lets a transaction reuse an entry that was never in the cache. */
+struct catalog_copy {
+    struct slice stored;    /* the encoded descriptor; empty for other entries */
+    uint64_t generation;    /* of the view at the last validated read, */
+    hlc_timestamp snapshot; /* and that read's timestamp; 0: there was none */
+};
+
 /* Lives while somebody has pinned it or the cache holds it. */
 struct sql_catalog_entry {
     struct sql_table table;
@@ -29,6 +36,7 @@ struct sql_catalog_entry {
     uint64_t confirmed_ns; /* `until` was issued after this time */
     bool maybe_stale;      /* read below the cache's changed_at: not used beyond `until` */
     struct sql_catalog_unlocked unlocked;
+    struct catalog_copy copy;
     struct arena arena;
 };
 

@@ -49,8 +49,8 @@ static void entry_release(struct sql_catalog_entry *entry) {
 }
 
 static void pin(struct sql_catalog_pins *pins, struct sql_catalog_entry *entry) {
-    for (size_t i = 0; i < pins->count; i++) {
-        if (pins->entries[i] == entry) return;
+    for (size_t i = pins->count; i > 0; i--) {
+        if (pins->entries[i - 1] == entry) return;
     }
     MEM_GROW(pins->entries, pins->count, pins->capacity);
     pins->entries[pins->count++] = entry;
@@ -118,6 +118,7 @@ static enum status decode_entry(struct slice bytes, struct slice statistics,
     struct sql_catalog_entry *entry = MEM_NEW(struct sql_catalog_entry);
     entry->references = 1;
     arena_init(&entry->arena, 0);
+    entry->copy.stored = arena_dup_slice(&entry->arena, bytes);
     enum status status = sql_table_decode(bytes, &entry->arena, &entry->table, error);
     if (status == STATUS_OK && statistics.len > 0)
         status = take_statistics(entry, statistics, error);
@@ -184,6 +185,7 @@ static void cache_add(struct sql_catalog_cache *cache, struct sql_catalog_entry 
     struct slice key = arena_dup_slice(
         &entry->arena, cache_key(cache, table->database_id, table->schema, table->name));
     entry->state = ENTRY_CACHED;
+    entry->copy = (struct catalog_copy){0};
     entry->references++;
     HASH_ADD(by_id, cache->ids, table.id, sizeof table->id, entry);
     HASH_ADD_KEYPTR(by_name, cache->names, key.data, (unsigned)key.len, entry);
@@ -331,13 +333,21 @@ static enum status read_statistics(struct txn *txn, uint64_t id, struct buf *val
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+static bool is_copy_of(const struct sql_catalog_entry *entry, struct slice bytes,
+                       struct slice statistics) {
+    return entry && slice_equal(entry->copy.stored, bytes) &&
+           entry->statistics_hash == (statistics.len > 0 ? checksum64(statistics, 0) : 0);
+}
+
+/* *out is NULL or an earlier copy. Unless that is still right, it becomes a new entry, which the
+ * caller releases. */
 static enum status read_entry(struct sql_catalog_view *view, uint64_t id, bool peek,
                               struct sql_catalog_entry **out, struct sql_error *error) {
     struct buf value = BUF_INIT;
     struct buf statistics = BUF_INIT;
     enum status status = read_by_id(view->txn, KEY_TABLE, id, peek, &value, error);
     if (status == STATUS_OK) status = read_statistics(view->txn, id, &statistics, error);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK && !is_copy_of(*out, buf_slice(&value), buf_slice(&statistics)))
         status = decode_entry(buf_slice(&value), buf_slice(&statistics), out, error);
     buf_deinit(&value);
     buf_deinit(&statistics);
@@ -356,11 +366,8 @@ static void make_room(struct sql_catalog_cache *cache, struct sql_catalog_entry 
     entry_release(cached);
 }
 
-/* Goes by the table, and lets the cache know if it is news there. */
-static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool peek,
-                              const struct sql_table **out, struct sql_error *error) {
-    struct sql_catalog_entry *entry = NULL;
-    TRY(read_entry(view, id, peek, &entry, error));
+/* Dates an entry that was just read, and lets the cache know if it is news there. */
+static void announce(struct sql_catalog_view *view, struct sql_catalog_entry *entry) {
     hlc_timestamp moment = txn_read_timestamp(view->txn);
     struct sql_catalog_entry *cached =
         cache_find(view->cache, entry->table.database_id, entry->table.schema, entry->table.name);
@@ -370,9 +377,39 @@ static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool p
     if (news) make_room(view->cache, cached, entry);
     entry->maybe_stale = moment < view->cache->changed_at;
     if (news && !view->changed) cache_add(view->cache, entry);
+}
+
+/* The transaction's latest private copy, or NULL. If it relies on fences, the copy's timestamps
+ * matter too. */
+static struct sql_catalog_entry *find_copy(const struct sql_catalog_view *view, uint64_t id) {
+    for (size_t i = view->used.count; i > 0; i--) {
+        struct sql_catalog_entry *entry = view->used.entries[i - 1];
+        if (entry->table.id != id || entry->copy.stored.len == 0) continue;
+        return view->changed || entry->from == txn_read_timestamp(view->txn) ? entry : NULL;
+    }
+    return NULL;
+}
+
+/* Would another read find and validate nothing new? Statistics do not raise the generation. */
+static bool is_current(const struct sql_catalog_view *view, const struct sql_catalog_entry *entry) {
+    return entry && entry->copy.snapshot != 0 && entry->copy.generation == view->generation &&
+           entry->copy.snapshot == txn_read_timestamp(view->txn) &&
+           !txn_has_written_since(view->txn, SQL_CATALOG_KEY(KEY_STATISTICS, entry->table.id), 0);
+}
+
+/* Goes by the table. The transaction keeps each entry until it ends, and may come here for every
+ * row, so it gets a new one only if the descriptor has changed. */
+static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool peek,
+                              const struct sql_table **out, struct sql_error *error) {
+    struct sql_catalog_entry *copy = find_copy(view, id), *entry = copy;
+    if (!is_current(view, copy)) TRY(read_entry(view, id, peek, &entry, error));
+    entry->copy.generation = view->generation;
+    entry->copy.snapshot = peek ? 0 : txn_read_timestamp(view->txn);
+    entry->unlocked = (struct sql_catalog_unlocked){0}; /* no fence keeps a copy's finding true */
+    if (entry != copy) announce(view, entry);
     go_by(view, entry);
     pin(view->pins, entry);
-    entry_release(entry);
+    if (entry != copy) entry_release(entry);
     *out = &entry->table;
     return STATUS_OK;
 }
