@@ -510,6 +510,7 @@ static enum status plan_above_joins(struct planner *planner, struct planned inpu
     struct sql_plan *plan = input.plan;
     struct sql_expr **outputs = plan_groups(planner, &input, &plan);
     TRY(planner_check(planner->arena, planner->error));
+    plan = planner_defer_cache(planner, plan);
     if (select->windowed) plan = planner_windows(planner, plan, outputs, select->output_count);
     TRY(planner_check(planner->arena, planner->error));
     if (!input.sorted) input.sorted = planner_has_order(planner, plan, outputs);

@@ -91,3 +91,24 @@ enum status planner_guard_extremes(struct planner *planner, struct sql_plan *ext
     if (out->fallback.budget > 0) (void)cost_to_end(extremes, planner_row_count(planner, 1));
     return STATUS_OK;
 }
+
+struct sql_plan *planner_defer_cache(struct planner *planner, struct sql_plan *plan) {
+    enum { SCAN_COST_MIN = 10 }; /* about 1,000 rows */
+    if (plan->kind != SQL_PLAN_AGGREGATE || plan->left->kind != SQL_PLAN_FILTER ||
+        plan->left->left->kind != SQL_PLAN_SHARED ||
+        !may_apply(planner->select, plan->aggregate.aggregates, plan->aggregate.aggregate_count))
+        return plan;
+    const struct sql_plan *scan = plan->left->left->shared.query->first;
+    if (scan->kind != SQL_PLAN_SCAN || scan->scan.index != &scan->scan.table->indexes[0] ||
+        scan->cost < SCAN_COST_MIN || sql_plan_dependencies(planner->arena, plan).is_volatile ||
+        !planner_may(planner, SQL_SWITCH_ALTERNATIVES))
+        return plan;
+    struct sql_plan *direct = arena_dup(planner->arena, plan, sizeof(*plan));
+    direct->left = arena_dup(planner->arena, plan->left, sizeof(*plan));
+    direct->left->left = arena_dup(planner->arena, scan, sizeof(*scan));
+    struct sql_plan *both = planner_node(planner, SQL_PLAN_ALTERNATIVE, direct, plan);
+    both->columns = plan->columns;
+    both->column_count = plan->column_count;
+    planner_estimate(both);
+    return both;
+}

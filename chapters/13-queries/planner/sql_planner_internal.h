@@ -319,6 +319,9 @@ enum status planner_extremes(struct planner *planner, struct sql_expr **calls, u
 /* If those rows may take long to find, gives a budget and plans *whole to fall back on. */
 enum status planner_guard_extremes(struct planner *planner, struct sql_plan *extremes,
                                    struct planned *whole, struct page_estimate *out) MUST_CHECK;
+/* If `plan` is a correlated min or max over a cached table, adds an alternative for its first run,
+ * which the ranges can compute. Caching pays only if another outer row follows. */
+struct sql_plan *planner_defer_cache(struct planner *planner, struct sql_plan *plan);
 
 /* ---- joins (sql_planner_join.c, _order.c, _lookup.c) ----------------------------------------- */
 

@@ -145,7 +145,8 @@ static enum status fallback_init(struct sql_node *node, struct sql_error *error)
     struct fallback_state *state = ARENA_NEW(&node->exec->arena, struct fallback_state);
     state->types = sql_exec_types(node->exec, node->plan);
     charge_scans(node->left, node);
-    find_scans(&node->exec->arena, node->plan->right, 0, &state->counter);
+    if (!sql_exec_reads_cache(node->right, &state->credited_rows))
+        find_scans(&node->exec->arena, node->plan->right, 0, &state->counter);
     state->credit = CREDIT * node->plan->fallback.assured;
     node->state = state;
     return STATUS_OK;

@@ -335,6 +335,12 @@ struct alternative_state {
     bool running;
 };
 
+/* An aggregate over one table (planner_defer_cache) needs no budget, so it simply switches after
+ * its first run. */
+static bool defers_cache(const struct sql_node *node) {
+    return node->plan->right->kind == SQL_PLAN_AGGREGATE;
+}
+
 static void set_row_budget(struct sql_node *node, double *budget) {
     if (!node) return;
     node->row_budget = budget;
@@ -395,7 +401,7 @@ static enum status try_to_switch(struct sql_node *node, struct sql_error *error)
 static enum status alternative_next(struct sql_node *node, struct sql_batch **out,
                                     struct sql_error *error) {
     struct alternative_state *state = node->state;
-    if (!state->running && state->reader) {
+    if (!state->running && state->reader && !defers_cache(node)) {
         if (state->spent > state->next_attempt) TRY(try_to_switch(node, error));
         state->spent += node->plan->left->cost;
     }
@@ -404,8 +410,10 @@ static enum status alternative_next(struct sql_node *node, struct sql_batch **ou
 }
 
 bool sql_exec_reads_cache(const struct sql_node *node, uint64_t *rows) {
-    if (node->plan->kind == SQL_PLAN_ALTERNATIVE)
-        return sql_exec_reads_cache(((struct alternative_state *)node->state)->input, rows);
+    if (node->plan->kind == SQL_PLAN_ALTERNATIVE) {
+        const struct alternative_state *state = node->state;
+        return sql_exec_reads_cache(defers_cache(node) ? node->right : state->input, rows);
+    }
     if (node->plan->kind != SQL_PLAN_SHARED)
         return node->left && !node->right && sql_exec_reads_cache(node->left, rows);
     *rows = ((struct reader_state *)node->state)->given_rows;
@@ -413,7 +421,9 @@ bool sql_exec_reads_cache(const struct sql_node *node, uint64_t *rows) {
 }
 
 static void alternative_rescan(struct sql_node *node) {
-    ((struct alternative_state *)node->state)->running = false;
+    struct alternative_state *state = node->state;
+    if (state->running && defers_cache(node)) state->input = node->right;
+    state->running = false;
 }
 
 const struct sql_node_ops sql_exec_alternative = {alternative_init, alternative_next,
