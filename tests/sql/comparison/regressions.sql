@@ -21,6 +21,13 @@ SELECT count(*), sum(total) FROM line l JOIN (SELECT product, sum(amount) AS tot
     ON s.product = l.customer WHERE sign(l.id) = 1;
 -- Without an index, the table is hashed once.
 SELECT id, (SELECT min(s.id) FROM sale s WHERE s.customer = c.id) FROM customer c WHERE id BETWEEN 420 AND 480;
+-- But not for one outer row.
+SELECT id, (SELECT min(s.id) FROM sale s WHERE s.customer = c.id) FROM customer c WHERE id = 480;
+-- The first row after a DELETE does not take a request for each deleted row.
+BEGIN;
+DELETE FROM sale WHERE id < 3000;
+SELECT min(id) FROM sale;
+ROLLBACK;
 -- The small table is not sent once for each tenant.
 SELECT max(name) FROM line l JOIN customer c ON c.id = l.customer
     WHERE tenant IN (0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30, 32, 34, 36, 38);
