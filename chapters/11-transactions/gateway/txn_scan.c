@@ -272,6 +272,9 @@ static enum status take_ahead(struct txn_cursor *cursor, Cairn__KvScanReply **re
     txn_fences_of_span(cursor->txn, rpc_slice(rest.start), rpc_slice(rest.end), &rest.n_fences);
     if (rest.n_fences > 0 || cursor->remaining < cursor->page_rows) return STATUS_OK;
     cursor->has_border = false;
+    /* The next piece may begin in a gap that was trimmed off the rest. */
+    rest.gaps = cursor->base.gaps;
+    rest.n_gaps = cursor->base.n_gaps;
     return txn_ahead_take(&cursor->ahead, &rest, reply, error);
 }
 

@@ -104,3 +104,24 @@ static void scan_random_survivors(void *node) {
 TEST("2", 0, every_row_between_runs_of_deletions_is_returned_once) {
     on_three_ranges(scan_random_survivors);
 }
+
+static void scan_around_a_gap(void *node) {
+    struct txn *txn = begin_deleting(node, 0, 0);
+    struct slice gap[] = {SLICE_LITERAL("k200"), SLICE_LITERAL("k250")};
+    for (int end = 251; end <= ROWS; end++) {
+        struct key key = key_of(end);
+        struct txn_scan all = {SLICE_LITERAL("k000"), slice_of_string(key.text),
+                               .reverse = true,       .page_rows = 5,
+                               .gaps = gap,           .gap_count = 1};
+        struct txn_cursor *cursor = txn_scan_open(txn, &all);
+        const struct txn_row *rows;
+        size_t total = 0;
+        for (size_t count = 1; count > 0; total += count)
+            assert_status(STATUS_OK, txn_scan_next(cursor, &rows, &count, NULL));
+        assert_int_equal(end - 50, total);
+        txn_scan_close(cursor);
+    }
+    txn_free(txn);
+}
+
+TEST("2", 0, read_ahead_skips_a_gap_at_which_a_page_ends) { on_three_ranges(scan_around_a_gap); }
