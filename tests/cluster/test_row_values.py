@@ -64,11 +64,13 @@ def new_forms_wait_for_feature_level_7():
                 "CREATE AGGREGATE total(int) (SFUNC = plus, STYPE = int)",
                 "CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION skip()",
                 "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (OLD <> NEW) EXECUTE FUNCTION skip()",
+                "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (ROW(OLD.*) IS NULL) EXECUTE FUNCTION skip()",
+                "DO 'BEGIN CREATE INDEX ON t (((a, x) IS NULL)); END'",
                 "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger()"]:
             error = error_of(sql.run, statement)
             equal(("0A000", True), (error.sqlstate, "feature level 7" in str(error)), statement)
         sql.run("""CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW
-            WHEN (ROW(OLD.*) IS NOT DISTINCT FROM ROW(NEW.*) OR NEW IS NULL) EXECUTE FUNCTION skip()""")
+            WHEN (OLD.* IS NOT DISTINCT FROM NEW.* OR NEW IS NULL) EXECUTE FUNCTION skip()""")
         equal(0, len(sql.query("UPDATE t SET a = 1 RETURNING a").rows))
         equal("2", sql.query("UPDATE t SET a = 2 RETURNING a").value)
 

@@ -86,6 +86,7 @@ enum status bind_row_fields(struct binder *binder, const struct ast_expr *row, b
         enum status status = item->kind == AST_STAR ? bind_named_row(binder, item, true, &inner)
                              : flattens             ? bind_row_fields(binder, item, true, &inner)
                                                     : STATUS_NOT_FOUND;
+        if (status == STATUS_OK) TRY(require_level(binder, item->position));
         if (status == STATUS_NOT_FOUND) {
             add_field(binder, out, NULL, NULL);
             status = bind_expr(binder, item, &out->values[out->count - 1]);

@@ -50,11 +50,6 @@ static enum status check_width(struct binder *binder, size_t left, size_t right,
                             "unequal number of entries in row expressions");
 }
 
-static enum status require_level(struct binder *binder, const struct ast_expr *test) {
-    return sql_build_require_level(binder->build, FEATURE_LEVEL_7, "this test of a row",
-                                   test->position, binder->error);
-}
-
 static enum status compare(struct binder *binder, const struct row_pair *pair, uint32_t i,
                            const char *op, struct sql_expr **out) {
     return sql_build_operator(binder->build, slice_of_string(op), pair->left[i], pair->right[i],
@@ -126,9 +121,6 @@ static enum status bind_binary(struct binder *binder, const struct ast_expr *exp
     if (left.count == 0)
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "cannot compare rows of zero length");
-    if (left.count != expr->args.items[0]->args.count ||
-        right.count != expr->args.items[1]->args.count)
-        TRY(require_level(binder, expr));
     struct row_pair pair = {left.values, right.values, left.count, expr->position,
                             binder->fickle_calls > fickle_calls};
     return compare_rows(binder, &pair, expr->op, out);
@@ -248,7 +240,10 @@ enum status bind_row_test(struct binder *binder, const struct ast_expr *expr,
         TRY(bind_row_fields(binder, expr->args.items[i], expr->kind == AST_DISTINCT_FROM,
                             &rows[i]));
     /* Release 0.8 has the other two tests in functions and triggers. */
-    if (is_equality || !binder->build->variables) TRY(require_level(binder, expr));
+    bool is_rule = binder->block->no_queries && binder->block->scope.relation_count > 0;
+    if (is_equality || is_rule || !binder->build->variables)
+        TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_7, "this test of a row",
+                                    expr->position, binder->error));
     if (expr->kind != AST_IS_NULL) return compare_records(binder, expr, rows, out);
     for (uint32_t i = 0; i < rows[0].count; i++)
         TRY(test_null(binder, expr->negated, &rows[0].values[i]));

@@ -192,7 +192,7 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
         {"CREATE INDEX ON t (a) TABLESPACE x", "TABLESPACE"},
         {"UPDATE t SET b[1] = 1", "a part of a column"},
         {"SELECT (SELECT mode() WITHIN GROUP (ORDER BY b)) FROM t", "of an outer query"},
-        {"SELECT jsonb_each('{}')", "several columns"},
+        {"SELECT (SELECT jsonb_each('{}'))", "the row that a function returns"},
         {"SELECT inet_client_addr()", "inet_client_addr"},
         {"SELECT a FROM t ORDER BY a USING OPERATOR(pg_catalog.>)", "ORDER BY USING OPERATOR"},
         {"SELECT * FROM t JOIN v USING (a) AS j", "an alias for JOIN USING"},
