@@ -35,6 +35,7 @@ struct garbage {
     uint64_t keys;        /* deleted one by one */
     uint64_t table_bytes; /* of those keys and under deleted ranges; an estimate */
     atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
+    unsigned idle_rounds; /* at most so many more, without flushes, while the engine is idle */
     /* An estimate of what survives those rounds, plus all that was written since. 0: unknown. */
     _Atomic uint64_t surviving_bytes;
     /* Deletions of large ranges, whose tables are compacted whatever their share of the store: */

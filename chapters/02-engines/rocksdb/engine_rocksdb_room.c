@@ -144,8 +144,37 @@ static bool is_compacting(const struct engine_rocksdb *engine) {
            property(engine, "rocksdb.num-running-compactions") > 0;
 }
 
+/* A compaction writes only what survives it. */
+static bool round_fits(const struct engine_rocksdb *engine, const struct disk_room *room) {
+    uint64_t surviving = atomic_load(&engine->garbage.surviving_bytes);
+    return room->free >= room->compaction ||
+           (surviving > 0 && room->free >= surviving + engine->reserve_bytes);
+}
+
+/* RocksDB compacts the marked tables in the background, in random order. Any thread. */
+static void mark_all_tables(struct engine_rocksdb *engine) {
+    char *message = NULL;
+    rocksdb_suggest_compact_range(engine->db, NULL, 0, NULL, 0, &message);
+    rocksdb_free(message);
+}
+
+/* A round after a flush may not move the deletions: if the new table is compacted first, that
+ * rewrites the level below it, whose tables lose their marks. Without a flush, each round empties
+ * the highest level in use, so the deletions are certain to reach the lowest. */
+static void compact_while_idle(struct engine_rocksdb *engine) {
+    struct garbage *garbage = &engine->garbage;
+    if (garbage->idle_rounds == 0 || engine->flushes > 0 || is_compacting(engine)) return;
+    if (count_tables(engine, 0) == 0 && count_lower_levels(engine) <= 1) {
+        garbage->rounds = garbage->idle_rounds = 0;
+    } else if (round_fits(engine, look(engine))) {
+        garbage->idle_rounds--;
+        mark_all_tables(engine);
+    }
+}
+
 bool engine_rocksdb_wants_flush(struct engine *base) {
-    const struct engine_rocksdb *engine = rocksdb_of(base);
+    struct engine_rocksdb *engine = rocksdb_of(base);
+    compact_while_idle(engine);
     if (atomic_load(&engine->garbage.rounds) > 0 || engine->garbage.large.count > 0)
         return !is_compacting(engine);
     return tables_hold_garbage(engine) || memtable_may_hold_garbage(engine);
@@ -175,6 +204,7 @@ void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
     atomic_store(&engine->garbage.surviving_bytes, tables - deleted + 1);
     engine->garbage.table_bytes = engine->garbage.keys = 0;
     atomic_store(&engine->garbage.rounds, count_lower_levels(engine) + 1);
+    engine->garbage.idle_rounds = (unsigned)rocksdb_options_get_num_levels(engine->options);
 }
 
 /* In all tables; the C API has them in a text only. */
@@ -256,12 +286,10 @@ enum status engine_rocksdb_admit_flush(const struct engine_rocksdb *engine, stru
 /* RocksDB takes a suggestion for all levels but the lowest in use: for none, if that is level 0.
  * Then there are only a few tables, and it does no harm to wait for them. */
 static void compact_a_round(struct engine_rocksdb *engine) {
-    char *message = NULL;
     if (count_lower_levels(engine) == 0)
         compact_and_wait(engine, NULL, NULL, 0);
     else
-        rocksdb_suggest_compact_range(engine->db, NULL, 0, NULL, 0, &message);
-    rocksdb_free(message);
+        mark_all_tables(engine);
 }
 
 /* Unlike a round, this takes a deletion through all levels, and leaves other keys' tables alone. */
@@ -271,13 +299,6 @@ static void compact_large_ranges(struct engine_rocksdb *engine) {
     while (write_batch_next(&rest, &op))
         engine_compact(&engine->base, op.key, op.value);
     write_batch_clear(&engine->garbage.assigned);
-}
-
-/* A compaction writes only what survives it. */
-static bool round_fits(const struct engine_rocksdb *engine, const struct disk_room *room) {
-    uint64_t surviving = atomic_load(&engine->garbage.surviving_bytes);
-    return room->free >= room->compaction ||
-           (surviving > 0 && room->free >= surviving + engine->reserve_bytes);
 }
 
 /* What was deleted stands in the way of every scan, and keeps its room, until it is compacted.

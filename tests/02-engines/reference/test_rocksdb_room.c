@@ -277,3 +277,43 @@ TEST("8", 0, rocksdb_gives_back_the_room_of_a_few_wide_rows) {
         usleep(1000);
     teardown(&f);
 }
+
+static void await_compactions(struct fixture *f) {
+    rocksdb_t *db = rocksdb_of(f->engine)->db;
+    for (uint64_t pending = 1, running = 1; pending + running > 0; usleep(1000)) {
+        assert_int_equal(0, rocksdb_property_int(db, "rocksdb.compaction-pending", &pending));
+        assert_int_equal(0, rocksdb_property_int(db, "rocksdb.num-running-compactions", &running));
+    }
+}
+
+/* As on a node, each flush spans all rows, so compacting it rewrites the tables of deletions. */
+static void flush_around_rows(struct fixture *f) {
+    write_batch_put(&f->batch, text("!"), text("v"));
+    write_and_flush(f);
+    await_compactions(f);
+}
+
+/* RocksDB picks marked tables at random, so the rounds after flushes often suffice. Hence the
+ * repetitions. In every second one, the node is busy at first and uses those rounds up. */
+TEST("8", 0, rocksdb_takes_deletions_to_the_lowest_level_although_flushes_overlap_them) {
+    enum { REPETITIONS = 6, IDLE_POLLS = 10 };
+    TEST_LIMIT(60 * 1000);
+    for (int i = 0; i < REPETITIONS; i++) {
+        struct fixture f;
+        setup(&f, "rocksdb");
+        f.options.write_buffer_bytes = 8 << 20;
+        reopen(&f);
+        put_rows(&f);
+        engine_compact(f.engine, text("0"), text("9"));
+        delete_rows(&f, 1000);
+        flush_around_rows(&f);
+        if (i % 2 == 1) flush_around_rows(&f);
+        for (int poll = 0; poll < IDLE_POLLS; poll++) {
+            if (engine_wants_flush(f.engine)) flush_around_rows(&f);
+            await_compactions(&f);
+        }
+        assert_true(size_of(&f) < ROWS * ROW_BYTES / 3);
+        assert_false(engine_wants_flush(f.engine));
+        teardown(&f);
+    }
+}
