@@ -1,9 +1,12 @@
 /* threshold.h - limits that select another code path, which a simulation can lower.
  *
  * A simulated table of twenty rows never reaches a limit of 80,000, so the code behind the limit
- * would never run under faults. Each such limit is therefore read through threshold_value, and the
- * code behind it calls threshold_note. A campaign picks small values, and checks the counts.
+ * would never run under faults. The limits below are therefore read through threshold_value, and
+ * their code calls threshold_note. A campaign picks small values, and checks the counts.
  * FoundationDB's simulator varies its tuning parameters in the same way (Zhou et al. 2021, 4).
+ *
+ * The list names the limits of all layers, so that a campaign can check that it has missed none of
+ * them. A limit that is not listed needs a test at its real size.
  *
  * A real node installs nothing, and uses the defaults. Only the event loop may call these. */
 #ifndef CAIRN_THRESHOLD_H
@@ -16,12 +19,14 @@ struct env;
 /* Each is followed by the event that is counted. */
 enum threshold {
     THRESHOLD_LOG_CACHE_BYTES,      /* payloads of the log are evicted, even unapplied ones */
+    THRESHOLD_INGEST_RUN,           /* a sorted run is handed to the engine for ingestion */
     THRESHOLD_ROW_LOCKS,            /* a range's lock table is full */
     THRESHOLD_SMALL_RANGE_KEYS,     /* the collector goes by its estimate of the garbage */
     THRESHOLD_COMMIT_PIECE_BYTES,   /* a commit is cut into pieces */
     THRESHOLD_LARGE_COMMIT_BYTES,   /* a leader admits a commit against its budget */
     THRESHOLD_ESCALATION_FEW_ROWS,  /* a repeated statement asks for a table lock */
     THRESHOLD_ESCALATION_MANY_ROWS, /* a running statement asks for a table lock */
+    THRESHOLD_RIGHTS_CACHE_ENTRIES, /* a session's cache of privileges is full */
     THRESHOLD_ETCD_WINDOW_WRITES,   /* a write waits at the gateway */
     THRESHOLD_ETCD_FORWARD_BYTES,   /* a gateway has no memory for a request */
     THRESHOLD_WATCHER_BYTES,        /* a new watcher is refused */

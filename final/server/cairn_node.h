@@ -94,6 +94,7 @@ struct cairn_node_options {
     bool awake;                    /* for simulation: idle Raft groups keep sending heartbeats */
     size_t combined_writes;        /* the capacity in engine_combining.h */
     struct thresholds *thresholds; /* for simulation (threshold.h); borrowed; may be NULL */
+    void (*on_engine_open)(struct engine *engine); /* for simulation; may be NULL */
 };
 
 /* Opens and recovers everything, listens, and goes on by itself from there: clients are served when

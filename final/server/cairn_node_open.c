@@ -35,6 +35,7 @@ enum status cairn_node_open_files(struct cairn_node *node, struct error *error) 
                              error));
     cairn_node_adjust_reserve(node);
     TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
+    if (options->on_engine_open != NULL) options->on_engine_open(node->engine);
     node->engine = engine_combining_new(node->engine, options->combined_writes);
     return STATUS_OK;
 }

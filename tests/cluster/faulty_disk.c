@@ -1,8 +1,9 @@
 /* faulty_disk.c - makes one kind of operation on one kind of file hang or fail (LD_PRELOAD).
  *
  * $DISK_FAULT names a symbolic link whose target is "MODE OPERATION PATTERN". MODE is hang, fail
- * (with EIO), crawl (1 s for each call) or deadlock; PATTERN is matched by fnmatch. The directory
- * $DISK_FAULT_HIT is created when a call is affected. Removing the link ends the fault. */
+ * (with EIO), refuse (with EPERM), crawl (1 s for each call) or deadlock; PATTERN is matched by
+ * fnmatch. The directory $DISK_FAULT_HIT is created when a call is affected. Removing the link ends
+ * the fault. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -44,7 +45,8 @@ static bool fails(const char *operation, int descriptor, const char *path) {
     while (mode == 'h' && find_fault(operation, descriptor, path))
         usleep(POLL_US);
     errno = mode == 'f' ? EIO : saved;
-    return mode == 'f';
+    if (mode == 'r') errno = EPERM;
+    return mode == 'f' || mode == 'r';
 }
 
 #define FORWARD(operation, descriptor, path, function, ...)                                        \
@@ -71,6 +73,8 @@ int fallocate(int fd, int mode, off_t offset, off_t len) {
 }
 
 int rename(const char *old, const char *new) { FORWARD("rename", -1, new, rename, old, new); }
+
+int link(const char *from, const char *to) { FORWARD("link", -1, to, link, from, to); }
 
 int unlink(const char *name) { FORWARD("remove", -1, name, unlink, name); }
 

@@ -5,7 +5,7 @@ import resource
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, skip, slow, within
+from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import ENGINE, Cluster, temporary_directory, until
 from test_bad_input import Ballast, disk_full
 from test_basic import metric
@@ -14,8 +14,8 @@ from test_feed import brief, run_feed
 
 ROWS = 5000  # one log entry
 INGESTED = "cairn_raft_ingested_bytes_total"
-STEPS = ["open */ingest.tmp", "write */ingest.tmp", "sync */ingest.tmp", "sync *.sst", "sync */engine",
-         "write */MANIFEST*", "sync */MANIFEST*"]
+STEPS = ["open */ingest.tmp", "write */ingest.tmp", "sync */ingest.tmp", "link */ingest.keep", "link *.sst",
+         "sync *.sst", "sync */engine", "write */MANIFEST*", "sync */MANIFEST*"]
 
 
 def insert(node, number):
@@ -92,6 +92,7 @@ def a_table_survives_a_fault_while_it_is_added_to_the_manifest():
             until("the fault is hit", lambda: is_hit(node))
             if fault.startswith("fail"):
                 node.await_end()
+                os.remove(f"{node.data}/engine/ingest.tmp")  # as an operator who is short of space might
             cluster.kill_all()
             node.start().await_serving()
             with ingesting(node):
@@ -142,6 +143,30 @@ def ingestion_pauses_on_a_slow_disk():
         expect_rows(node, 2)
 
 
+@test
+def small_batches_use_the_memtable_and_a_large_load_of_the_same_rows_does_not():
+    with Cluster(nodes=1) as cluster:
+        node = cluster[1]
+        run(node, "CREATE TABLE narrow (id int PRIMARY KEY)")
+        run(node, "INSERT INTO narrow SELECT generate_series(1, 2100)")
+        run(node, "INSERT INTO narrow SELECT generate_series(2101, 7000)")
+        equal(0, metric(node, INGESTED))
+        with ingesting(node):
+            run(node, "INSERT INTO narrow SELECT generate_series(100001, 130000)")
+
+
+@test
+def a_node_without_hard_links_warns_once_and_stops_ingesting():
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        inject(node, "refuse link *")
+        for number in range(3):
+            insert(node, number)
+        expect_rows(node, 3)
+        equal(1, node.log_text().count("ingestion failed"))
+        within(node.log_text(), "using the memtable until restart", "hard link")
+
+
 @slow
 def a_node_that_may_open_few_files_does_not_ingest():
     cluster = Cluster(nodes=1)
@@ -163,7 +188,7 @@ def ingested_rows_reach_splits_snapshots_feeds_and_backups():
         with ingesting(node):
             insert(node, 0)
         succeeds(cluster, "backup", f"--to={backups}")
-        succeeds(cluster, "range", "split", f"/101/1/{ROWS + ROWS // 2}")
+        succeeds(cluster, "range", "split", f"/101/1/{ROWS + ROWS // 10}")
         with ingesting(node):
             insert(node, 1)  # commits in two ranges
         cluster.kill_all()  # the ingested tables are durable, and the split is only in the log

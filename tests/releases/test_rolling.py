@@ -60,7 +60,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
     def change_a_key_and_try_to_upgrade():
         with cluster[1].connect() as sql:  # a sorted run, which is ingested from level 6 on
             rows = int(sql.query("SELECT count(*) FROM loaded").value)
-            sql.query(f"INSERT INTO loaded SELECT generate_series({rows + 1}, {rows + 2500})")
+            sql.query(f"INSERT INTO loaded SELECT generate_series({rows + 1}, {rows + 6800})")
         for node in cluster.nodes:
             with node.connect() as sql:
                 equal("UPDATE 1", sql.query("UPDATE moving SET id = id + 1").tag)

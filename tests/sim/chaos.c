@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "range_merge.h"
 #include "range_move.h"
+#include "sim_ingest.h"
 #include "small_thresholds.h"
 
 static struct prng *dice(struct chaos *chaos) { return sim_prng(chaos->cluster.sim); }
@@ -278,6 +279,7 @@ void chaos_prepare_with(struct chaos *chaos, struct sim_options options) {
     }
     static struct thresholds thresholds;
     if (getenv("CAIRN_SMALL_THRESHOLDS")) small_thresholds_pick(&thresholds, &chaos->cluster);
+    sim_ingest_enable(&chaos->cluster, &thresholds);
 }
 
 void chaos_prepare(struct chaos *chaos, uint64_t seed) {

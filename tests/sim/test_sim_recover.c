@@ -7,6 +7,7 @@
 #include "harness.h"
 #include "range_move.h"
 #include "recovery.h"
+#include "sim_ingest.h"
 
 #define MACHINE(number) (1U << (number))
 #define REPLACED "replaced by \"cairn recover\""
@@ -153,9 +154,12 @@ TEST("1", 0, nothing_is_written_without_the_catalog) {
 
 /* ---- seeds ---------------------------------------------------------------------------------- */
 
+static struct thresholds thresholds;
+
 /* The power fails in the middle of commits, splits, merges, moves and snapshots. */
 static struct campaign *run_until_disaster(struct accident *scene, uint64_t seed, int joiners) {
     accident_prepare(scene, seed);
+    sim_ingest_enable(scene->cluster, &thresholds);
     if (scene->chaos.born_cut) campaign_cut_tables(scene->cluster);
     sim_cluster_form(scene->cluster);
     struct campaign *campaign = campaign_new(scene->cluster, 4);
@@ -180,6 +184,13 @@ static void recover_from_all_but_one(uint64_t seed) {
 
 TEST("1", 0, nothing_is_lost_where_a_majority_survives) {
     for_each_seed(6, recover_from_all_but_one);
+}
+
+TEST("1", 0, nothing_is_lost_where_the_survivors_have_ingested_runs) {
+    thresholds.values[THRESHOLD_INGEST_RUN] = 2;
+    for_each_seed(2, recover_from_all_but_one);
+    recover_from_all_but_one(8); /* two applied indexes form a run */
+    assert_true(sim_ingest_counts().whole > 0);
 }
 
 static void recover_from_two_of_five(uint64_t seed) {

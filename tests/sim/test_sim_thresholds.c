@@ -9,6 +9,7 @@
 #include "etcd_traffic.h"
 #include "harness.h"
 #include "sim_checker.h"
+#include "sim_ingest.h"
 #include "small_thresholds.h"
 #include "sql_traffic.h"
 
@@ -19,7 +20,8 @@ enum { SMALL_SQL_MEMORY_BYTES = 4 * 1024 * 1024 };
 #define SCHEMA                                                                                     \
     "CREATE TABLE stock (id int PRIMARY KEY, amount int, sweeps int);"                             \
     "CREATE INDEX ON stock (amount);"                                                              \
-    "CREATE TABLE orders (item int REFERENCES stock);"                                             \
+    "CREATE FUNCTION price() RETURNS int LANGUAGE sql AS 'SELECT 1';"                              \
+    "CREATE TABLE orders (item int REFERENCES stock, price int DEFAULT price());"                  \
     "CREATE TABLE notes AS SELECT generate_series(1, 20) AS n;"                                    \
     "CREATE TABLE sessions AS SELECT generate_series(0, 9) AS expires;"                            \
     "CREATE ROLE app LOGIN; GRANT ALL ON stock, orders, notes, sessions TO app;"                   \
@@ -107,6 +109,7 @@ static void start_cluster(struct world *world, uint64_t seed) {
         if (options->retention_ns != 0) options->retention_ns = 3 * NS_PER_S; /* outlasts a sweep */
         if (has_little_memory) options->sql_memory_bytes = SMALL_SQL_MEMORY_BYTES;
     }
+    sim_ingest_enable(cluster, &thresholds);
     sim_cluster_form(cluster);
     sim_client_init(&world->admin, cluster);
     sim_client_surely(&world->admin, SCHEMA);

@@ -9,7 +9,7 @@
  *  1. Keys are ordered by memcmp, a prefix first. A batch is atomic for readers and for crashes.
  *  2. Writes form one order. After a crash the engine holds exactly a prefix of that order, over
  *     all keys: without a log of its own at least up to the last flush that reported OK; with one
- *     also up to the last engine_sync that returned OK.
+ *     also up to the last engine_sync that returned OK. Ingestion weakens 2 and 3: engine_ingest.h.
  *  3. A snapshot, and an iterator, see the writes before their creation and none after.
  *  4. Reads on a snapshot (get and iterators with `snapshot` set) may run on any thread, one thread
  *     per iterator; everything else is called on the loop. The snapshot outlives them.
@@ -112,7 +112,7 @@ void engine_flush_start(struct engine *engine, struct engine_flush_op *op);
 enum status engine_flush(struct engine *engine, struct error *error) MUST_CHECK;
 /* What was deleted keeps its room, and slows scans down, until it is flushed and compacted; and an
  * engine that nobody writes to has no reason for either. True if enough was deleted to be worth an
- * engine_flush_start, which brings the compaction. */
+ * engine_flush_start, which starts the compaction. Poll it while idle: that also continues one. */
 bool engine_wants_flush(struct engine *engine);
 
 /* ---- reading -------------------------------------------------------------------------------- */

@@ -10,17 +10,23 @@ static bool continues_run(const struct write_op *previous, const struct write_op
            slice_compare(previous->key, op->key) < 0 && previous->key.data[0] == op->key.data[0];
 }
 
-struct slice engine_ingest_find_run(struct slice writes) {
+struct slice engine_ingest_find_run_of(struct slice writes, size_t keys_min, size_t bytes_min) {
+    assert(keys_min >= 2); /* a lone deletion would count as a run */
     struct write_op previous = {.kind = WRITE_DELETE}, op;
     const uint8_t *start = writes.data, *end = writes.data;
     size_t keys = 0;
     for (; write_batch_next(&writes, &op); previous = op, end = writes.data, keys++) {
         if (continues_run(&previous, &op)) continue;
-        if (keys >= ENGINE_INGEST_KEYS_MIN) break;
+        if (keys >= keys_min && (size_t)(end - start) >= bytes_min) break;
         start = end;
         keys = 0;
     }
-    return keys >= ENGINE_INGEST_KEYS_MIN ? slice_of(start, (size_t)(end - start)) : writes;
+    struct slice run = slice_of(start, (size_t)(end - start));
+    return keys >= keys_min && run.len >= bytes_min ? run : writes;
+}
+
+struct slice engine_ingest_find_run(struct slice writes) {
+    return engine_ingest_find_run_of(writes, ENGINE_INGEST_KEYS_MIN, 0);
 }
 
 bool engine_ingest_begin(struct engine *engine) {

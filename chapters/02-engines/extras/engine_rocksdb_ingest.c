@@ -3,6 +3,9 @@
  * A run that overlaps no other key can go straight to the lowest level. RocksDB has no reason to
  * compact it there, but each table takes a file descriptor. So we merge adjacent small tables once
  * there are many, and stop ingesting while there are too many. */
+#include <errno.h>
+#include <unistd.h>
+
 #include "engine_ingest.h"
 #include "engine_rocksdb.h"
 #include "env_uv.h"
@@ -26,14 +29,14 @@ bool engine_rocksdb_prepare_ingest(struct engine *base) {
            engine_writable(base) == STATUS_OK && !engine_rocksdb_level0_is_crowded(engine);
 }
 
-/* Shortens the run to its keys below `limit`, or to nothing if they are too few. */
+/* Shortens the run to its keys below `limit`, or to nothing if that part is too small. */
 static void cut_run(struct slice *run, struct slice limit) {
     struct slice rest = *run;
     struct write_op op;
     size_t keys = 0;
     for (; write_batch_next(&rest, &op) && slice_compare(op.key, limit) < 0; keys++)
         run->len = (size_t)(rest.data - run->data);
-    if (keys < ENGINE_INGEST_KEYS_MIN) run->len = 0;
+    if (keys < ENGINE_INGEST_KEYS_MIN || run->len < ENGINE_INGEST_BYTES_MIN) run->len = 0;
 }
 
 static struct engine_iterator *open_span(struct engine *base, struct slice run) {
@@ -46,8 +49,21 @@ static struct engine_iterator *open_span(struct engine *base, struct slice run) 
     return engine_iterator_new(base, &options);
 }
 
-static char *staging_path(const struct engine_rocksdb *engine) {
-    return mem_printf("%s/ingest.tmp", engine->dir);
+/* Two links to the new table, either of which lets open_with_staged_table repair the store. Release
+ * 0.8 knows only the first. The second survives an operator who deletes temporary files. */
+#define STAGED_PATH "%s/ingest.tmp"
+#define KEPT_PATH "%s/ingest.keep"
+
+static enum status remove_if_present(struct env *env, const char *path, struct error *error) {
+    enum status status = env_file_remove(env, path, error);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status link_table(const char *path, const char *kept, struct error *error) {
+    if (link(path, kept) == 0) return STATUS_OK;
+    bool is_transient = errno == EIO || errno == ENOSPC || errno == EDQUOT || errno == ENOENT;
+    return error_set(error, is_transient ? STATUS_IO : STATUS_UNSUPPORTED,
+                     "cannot create the hard link %s: %s", kept, strerror(errno));
 }
 
 /* These two return RocksDB's error message, or NULL. */
@@ -79,10 +95,11 @@ static char *add_table(const struct engine_rocksdb *engine, const char *path) {
 /* RocksDB moves a file by linking and unlinking it. So a file that a crash has left may share its
  * contents with a live table, and must be removed, never overwritten. */
 static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, const char *path,
-                               size_t *bytes, struct error *error) {
-    enum status status = env_file_remove(engine->env, path, error);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
+                               const char *kept, size_t *bytes, struct error *error) {
+    TRY(remove_if_present(engine->env, path, error));
+    TRY(remove_if_present(engine->env, kept, error));
     char *message = write_table(engine, run, path);
+    if (message == NULL) TRY(link_table(path, kept, error));
     unsigned long level0_before = engine_rocksdb_level0_tables(engine);
     if (message == NULL) message = add_table(engine, path);
     if (message == NULL) {
@@ -91,11 +108,13 @@ static enum status ingest_file(struct engine_rocksdb *engine, struct slice run, 
         engine->ingestion.awaits_flush = engine_rocksdb_level0_tables(engine) > level0_before;
         engine->ingestion.small_tables++;
         *bytes = run.len;
+        (void)unlink(kept); /* or else the next ingestion removes it */
         return STATUS_OK;
     }
     bool overlaps_memtable = strstr(message, "requires flush") != NULL;
     engine->ingestion.awaits_flush = overlaps_memtable;
-    status = overlaps_memtable ? STATUS_OK : error_set(error, STATUS_IO, "rocksdb: %s", message);
+    enum status status =
+        overlaps_memtable ? STATUS_OK : error_set(error, STATUS_IO, "rocksdb: %s", message);
     rocksdb_free(message);
     return status;
 }
@@ -108,8 +127,10 @@ enum status engine_rocksdb_ingest(struct engine *base, struct slice run, size_t 
     enum status status = engine_iterator_status(existing, error);
     engine_iterator_free(existing);
     if (status == STATUS_OK && run.len > 0) {
-        char *path = staging_path(engine);
-        status = ingest_file(engine, run, path, bytes, error);
+        char *path = mem_printf(STAGED_PATH, engine->dir);
+        char *kept = mem_printf(KEPT_PATH, engine->dir);
+        status = ingest_file(engine, run, path, kept, bytes, error);
+        mem_free(kept);
         mem_free(path);
     }
     return status;
@@ -178,10 +199,14 @@ static char *missing_table(const struct engine_rocksdb *engine, const char *mess
 }
 
 /* If the sync of its manifest fails, RocksDB removes its link to the new table, although the
- * manifest may already name it. It then accepts no more writes, so our link is still there. RocksDB
+ * manifest may already name it. It then accepts no more writes, so our links remain. RocksDB
  * compares the table's size and unique ID with the manifest, and refuses any other file. */
 static void open_with_staged_table(struct engine_rocksdb *engine, const char *table) {
-    char *staged = staging_path(engine), *message = NULL;
+    char *staged = mem_printf(STAGED_PATH, engine->dir), *message = NULL;
+    if (!env_file_exists(engine->env, staged)) {
+        mem_free(staged);
+        staged = mem_printf(KEPT_PATH, engine->dir);
+    }
     if (!env_file_exists(engine->env, table) &&
         env_file_rename(engine->env, staged, table, NULL) == STATUS_OK)
         engine->db = rocksdb_open(engine->options, engine->dir, &message);

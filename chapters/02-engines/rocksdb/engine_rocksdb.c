@@ -8,6 +8,7 @@
  * that the flushed files are a prefix of the order of writes. */
 #include "engine_rocksdb.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "mem.h"
@@ -93,6 +94,7 @@ static enum status db_write(struct engine *base, const struct write_batch *batch
 
 static enum status db_write_noting_garbage(struct engine *base, const struct write_batch *batch,
                                            struct error *error) {
+    assert(!base->is_ingesting);
     TRY(db_write(base, batch, error));
     engine_rocksdb_note_garbage(rocksdb_of(base), batch);
     return STATUS_OK;

@@ -1,7 +1,10 @@
 /* replica_ingest.c - finds the runs in the turn's batch, and hands them to a worker. */
+#include <assert.h>
+
 #include "engine_ingest.h"
 #include "feature_level.h"
 #include "replica_internal.h"
+#include "threshold.h"
 
 #define EXPECTED_NS (60 * NS_PER_MS)
 #define EXCESS_MAX_NS (2 * NS_PER_S)
@@ -17,6 +20,13 @@ static void pause_if_slow(struct apply_ingestion *ingestion, uint64_t now_ns) {
     ingestion->paused_until_ns = now_ns + PAUSE_NS;
 }
 
+static void pause_after_error(struct apply_ingestion *ingestion, struct env *env) {
+    ingestion->is_enabled = ingestion->status != STATUS_UNSUPPORTED;
+    ingestion->paused_until_ns = env_now_ns(env) + PAUSE_NS;
+    log_warn(env_log(env), "replica", "ingestion failed; using the memtable %s error=\"%s\"",
+             ingestion->is_enabled ? "for a minute" : "until restart", ingestion->error.message);
+}
+
 static void ingest_run(void *arg) {
     struct replica_set *set = arg;
     struct apply_ingestion *ingestion = &set->ingestion;
@@ -27,11 +37,11 @@ static void ingest_run(void *arg) {
 static void on_ingested(void *arg) {
     struct replica_set *set = arg;
     struct apply_ingestion *ingestion = &set->ingestion;
+    assert(ingestion->taken_bytes <= ingestion->run.len);
+    assert(set->written_bytes + ingestion->run.len == ingestion->ordinary_end);
     engine_ingest_end(set->options.engine);
     pause_if_slow(ingestion, env_now_ns(set->env));
-    if (ingestion->status != STATUS_OK)
-        log_warn(env_log(set->env), "replica", "ingestion failed; using the memtable error=\"%s\"",
-                 ingestion->error.message);
+    if (ingestion->status != STATUS_OK) pause_after_error(ingestion, set->env);
     counter_add(ingestion->ingested_bytes, ingestion->taken_bytes);
     set->written_bytes += ingestion->taken_bytes;
     if (ingestion->taken_bytes > 0) ingestion->ordinary_end = set->written_bytes;
@@ -40,22 +50,38 @@ static void on_ingested(void *arg) {
 }
 
 void replica_ingest_enable(struct replica_set *set) {
+    set->ingestion.is_enabled = true;
     set->ingestion.work = (struct env_work){.run = ingest_run, .done = on_ingested, .arg = set};
     set->ingestion.ingested_bytes =
         metrics_counter(set->options.metrics, "cairn_raft_ingested_bytes_total",
                         "Bytes of sorted writes that bypassed the memtable.");
 }
 
+/* A simulation lowers both minimums to the same value, so that only the keys count. */
+static struct slice find_run(const struct env *env, struct slice writes) {
+    size_t keys_min = threshold_value(env, THRESHOLD_INGEST_RUN, ENGINE_INGEST_KEYS_MIN);
+    size_t bytes_min = threshold_value(env, THRESHOLD_INGEST_RUN, ENGINE_INGEST_BYTES_MIN);
+    return engine_ingest_find_run_of(writes, keys_min, bytes_min);
+}
+
+/* The applied indexes of several groups can form a run, but must not be durable before the data. */
+static bool holds_data(struct slice run) {
+    struct write_op first;
+    return write_batch_next(&run, &first) && slice_compare(first.key, REPLICA_LOCAL_KEYS_END) >= 0;
+}
+
 enum status replica_ingest_next(struct replica_set *set, struct slice *rest) {
     struct apply_ingestion *ingestion = &set->ingestion;
-    if (ingestion->ingested_bytes == NULL || env_now_ns(set->env) < ingestion->paused_until_ns ||
+    assert(set->written_bytes + rest->len == set->batch->bytes.len);
+    if (!ingestion->is_enabled || env_now_ns(set->env) < ingestion->paused_until_ns ||
         !feature_enabled(log_store_features(set->options.log), FEATURE_LEVEL_6))
         return STATUS_OK;
     if (ingestion->ordinary_end <= set->written_bytes) {
-        struct slice run = engine_ingest_find_run(*rest);
+        struct slice run = find_run(set->env, *rest);
         size_t before_bytes = (size_t)(run.data - rest->data);
         ingestion->ordinary_end = set->written_bytes + (before_bytes > 0 ? before_bytes : run.len);
-        if (before_bytes == 0 && engine_ingest_begin(set->options.engine)) {
+        if (before_bytes == 0 && holds_data(run) && engine_ingest_begin(set->options.engine)) {
+            threshold_note(set->env, THRESHOLD_INGEST_RUN);
             ingestion->started_ns = env_now_ns(set->env);
             buf_append_slice(&ingestion->run, run); /* the batch may grow and move meanwhile */
             /* All groups wait for this work, so it must not queue behind a flush. */
@@ -63,6 +89,8 @@ enum status replica_ingest_next(struct replica_set *set, struct slice *rest) {
             return STATUS_BUSY;
         }
     }
+    assert(set->written_bytes < ingestion->ordinary_end);
+    assert(ingestion->ordinary_end <= set->batch->bytes.len);
     rest->len = ingestion->ordinary_end - set->written_bytes;
     return STATUS_OK;
 }

@@ -2,7 +2,8 @@
  *
  * Each replica decides for itself: the log is the same either way. A worker ingests the run while
  * the rest of the batch waits, so writes reach the engine in log order. Whatever it leaves, also
- * after an error, is written in the ordinary way.
+ * after an error, is written in the ordinary way. An error pauses ingestion for a minute. Without
+ * hard links, it stays off until the node restarts.
  *
  * A run is durable before the applied index is. After a crash, the engine may therefore hold keys
  * of committed entries above that index. Replay reaches the same state, provided that the state
@@ -19,9 +20,10 @@
 struct replica_set;
 
 struct apply_ingestion {
-    struct counter *ingested_bytes; /* NULL: ingestion is disabled */
-    size_t ordinary_end;            /* the batch has nothing more to ingest below this offset */
-    struct buf run;                 /* the worker's copy; empty unless it is at work */
+    bool is_enabled;
+    struct counter *ingested_bytes;
+    size_t ordinary_end; /* the batch has nothing more to ingest below this offset */
+    struct buf run;      /* the worker's copy; empty unless it is at work */
     struct env_work work;
     uint64_t started_ns, excess_ns, paused_until_ns; /* see pause_if_slow */
     size_t taken_bytes;

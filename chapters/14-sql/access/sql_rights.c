@@ -6,6 +6,7 @@
 #include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
+#include "threshold.h"
 #include "txn_history.h"
 
 /* A full cache is emptied. */
@@ -136,6 +137,14 @@ void sql_rights_forget(struct sql_context *context) {
     *cache = (struct sql_rights){0};
 }
 
+static void forget_if_full(struct sql_context *context) {
+    const struct env *env = context->server->options.env;
+    uint64_t entries_max = threshold_value(env, THRESHOLD_RIGHTS_CACHE_ENTRIES, CACHE_ENTRIES_MAX);
+    if (HASH_COUNT(context->identity.rights.entries) < entries_max) return;
+    threshold_note(env, THRESHOLD_RIGHTS_CACHE_ENTRIES);
+    sql_rights_forget(context);
+}
+
 static bool is_valid(const struct sql_context *context, const struct sql_rights_entry *entry) {
     if (entry->globals_version != context->identity.globals->version) return false;
     if (entry->key.moment == SQL_AT_SNAPSHOT)
@@ -153,7 +162,7 @@ enum status sql_rights_find(struct sql_context *context, struct sql_rights_key k
     TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
     HASH_FIND(hh, cache->entries, &key, sizeof key, entry);
     if (!entry) {
-        if (HASH_COUNT(cache->entries) == CACHE_ENTRIES_MAX) sql_rights_forget(context);
+        forget_if_full(context);
         entry = ARENA_NEW(&cache->arena, struct sql_rights_entry);
         entry->key = key;
         HASH_ADD(hh, cache->entries, key, sizeof key, entry);

@@ -6,8 +6,10 @@
 #include "engine_combining.h"
 #include "engine_fixture.h"
 #include "env_uv.h"
+#include "mem.h"
 
 enum { RUN = ENGINE_INGEST_KEYS_MIN, PUT_BYTES = 14 };
+enum { LARGE_RUN = ENGINE_INGEST_BYTES_MIN / PUT_BYTES + 1 };
 
 static const char *key_of(char space, unsigned number) {
     static char key[16];
@@ -82,6 +84,19 @@ TEST("8", 0, a_run_ends_at_a_deletion_a_repeated_key_or_another_first_byte) {
     write_batch_deinit(&batch);
 }
 
+TEST("8", 0, a_run_needs_enough_keys_and_enough_bytes) {
+    struct write_batch batch;
+    write_batch_init(&batch);
+    add_puts(&batch, 'a', 0, 9);
+    add_puts(&batch, 'b', 0, 10);
+    struct slice writes = write_batch_encoded(&batch);
+    size_t bytes = (size_t)10 * PUT_BYTES;
+    assert_int_equal(bytes, engine_ingest_find_run_of(writes, 2, bytes).len);
+    assert_int_equal(0, engine_ingest_find_run_of(writes, 2, bytes + 1).len);
+    assert_int_equal(0, engine_ingest_find_run_of(writes, 11, bytes).len);
+    write_batch_deinit(&batch);
+}
+
 TEST("8", 0, only_rocksdb_ingests_and_only_with_free_disk_space) {
     const char *kinds[] = {"mem", "lsm", "btree", "rocksdb"};
     for (int i = 0; i < 4; i++) {
@@ -110,10 +125,10 @@ TEST("8", 0, an_ingested_run_is_durable_and_hidden_from_earlier_snapshots) {
 TEST("8", 0, ingestion_stops_at_an_existing_key_even_if_its_write_is_pending) {
     struct fixture f;
     setup_combining(&f, "rocksdb");
-    put(&f, key_of('k', RUN + 5), "old");
-    assert_int_equal(0, ingest(&f, 6, 2 * RUN));
-    assert_int_equal(RUN + 5, ingest(&f, 0, 2 * RUN));
-    assert_int_equal(RUN + 5, count_ingested(&f, NULL));
+    put(&f, key_of('k', LARGE_RUN + 5), "old");
+    assert_int_equal(0, ingest(&f, 6, 2 * LARGE_RUN));
+    assert_int_equal(LARGE_RUN + 5, ingest(&f, 0, 2 * LARGE_RUN));
+    assert_int_equal(LARGE_RUN + 5, count_ingested(&f, NULL));
     teardown(&f);
 }
 
@@ -146,6 +161,32 @@ TEST("8", 0, ingestion_pauses_when_a_table_fits_only_on_level_0) {
     flush(&f);
     assert_int_equal(RUN, ingest(&f, 4 * RUN, RUN));
     teardown(&f);
+}
+
+static void find_table(void *table, const char *name) {
+    if (strstr(name, ".sst") != NULL) *(char **)table = mem_strdup(name);
+}
+
+/* The repair depends on the wording of RocksDB's error, so every version must pass this. */
+TEST("8", 0, a_table_that_the_manifest_names_is_restored_from_either_link) {
+    const char *links[] = {"ingest.tmp", "ingest.keep"};
+    for (size_t i = 0; i < ARRAY_LEN(links); i++) {
+        struct fixture f;
+        char *name = NULL;
+        setup_combining(&f, "rocksdb");
+        assert_int_equal(RUN, ingest(&f, 0, RUN));
+        assert_ok(env_dir_list(f.env, f.dir, find_table, (void *)&name, &f.error), &f.error);
+        char *table = mem_printf("%s/%s", f.dir, name);
+        char *link = mem_printf("%s/%s", f.dir, links[i]);
+        assert_false(env_file_exists(f.env, link));
+        assert_ok(env_file_rename(f.env, table, link, &f.error), &f.error);
+        reopen(&f);
+        assert_int_equal(RUN, count_ingested(&f, NULL));
+        mem_free(link);
+        mem_free(table);
+        mem_free(name);
+        teardown(&f);
+    }
 }
 
 static void count_table(void *count, const char *name) {
