@@ -27,7 +27,7 @@ def a_cluster_of_level_n_is_upgraded(release, level):
         within(cairn(cluster, 0, "cluster", "upgrade"), f"is at feature level {NEWEST}")
         equal([(NEWEST,) * 3] * 3, levels(cluster))
         cluster.kill_all()
-        equal(expected(release), run_checks(release, cluster.start()[3]))
+        equal(expected(release, upgraded=True), run_checks(release, cluster.start()[3]))
         check_keys(cluster[3])
         cluster[3].stop()
         cluster.flags.append(f"--max-feature-level={level}")
@@ -61,7 +61,7 @@ def a_backup_of_level_n_restores_whole(release, level):
     with cluster_of("", 1) as cluster:
         cairn(cluster, 0, "restore", f"--from={FIXTURES / release / 'backup'}")
         equal([(NEWEST,) * 3], levels(cluster))
-        equal(expected(release), run_checks(release, cluster[1]))
+        equal(expected(release, upgraded=True), run_checks(release, cluster[1]))
         check_keys(cluster[1])
         cairn(cluster, 0, "check")
 
