@@ -17,10 +17,16 @@ const struct sql_aggregate *sql_aggregate_at(size_t i) {
     return NULL;
 }
 
+/* Every call is looked up here, and most names differ in the first letter. */
+static bool is_named(const struct sql_aggregate *aggregate, struct slice name) {
+    return name.len > 0 && aggregate->name[0] == (char)name.data[0] &&
+           slice_equal(name, slice_of_string(aggregate->name));
+}
+
 bool sql_aggregate_exists(struct slice name) {
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
-            if (slice_equal(name, slice_of_string(tables[t]->aggregates[i].name))) return true;
+            if (is_named(&tables[t]->aggregates[i], name)) return true;
         }
     }
     return false;
@@ -31,7 +37,7 @@ const struct sql_aggregate *sql_find_aggregate(struct slice name, const uint32_t
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
             const struct sql_aggregate *row = &tables[t]->aggregates[i];
-            if (slice_equal(name, slice_of_string(row->name)) &&
+            if (is_named(row, name) &&
                 sql_types_have_oids(row->args, row->arg_count, row->result, oids, count))
                 return row;
         }
@@ -59,7 +65,7 @@ static size_t list_forms(struct slice name, const enum sql_type *args, uint32_t 
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
             const struct sql_aggregate *aggregate = &tables[t]->aggregates[i];
-            if (!slice_equal(name, slice_of_string(aggregate->name))) continue;
+            if (!is_named(aggregate, name)) continue;
             if (aggregate->level > 0 && !fits_known_types(aggregate, args, arg_count)) continue;
             if (!EXPECTED(count < SQL_AGGREGATE_FORMS_MAX)) break;
             functions[count] = (struct sql_function){.name = aggregate->name,
