@@ -147,11 +147,21 @@ SCALAR(on_schema) {
     return grant_on(context, USER(2), SQL_REGNAMESPACE, quoted, " create usage ", out, error);
 }
 
-/* Of a signature, only the name is looked up. */
+/* For a built-in function the name is enough, because its signature may not be PostgreSQL's. */
 SCALAR(on_function) {
-    struct sql_datum named[] = {args[arg_count - 2], args[arg_count - 1]};
-    if (named[0].type == SQL_TEXT)
-        named[0].text.len = strcspn(arena_string(context->arena, named[0].text), "(");
+    struct sql_datum named[] = {args[arg_count - 2], args[arg_count - 1]},
+                     oid = {.type = SQL_REGPROC};
+    struct sql_error ignored = {0};
+    enum status status = grant_on(context, USER(2), SQL_REGPROC, named, " execute ", out, error);
+    if (status == STATUS_OK || named[0].type != SQL_TEXT ||
+        strcmp(error->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) != 0)
+        return status;
+    named[0].text.len = strcspn(arena_string(context->arena, named[0].text), "(");
+    if (sql_object_ask(context->objects, SQL_ASK_OID, named, 1, context->arena, &oid, &ignored) !=
+            STATUS_OK ||
+        oid.integer >= SQL_USER_TYPES)
+        return status;
+    sql_error_clear(error);
     return grant_on(context, USER(2), SQL_REGPROC, named, " execute ", out, error);
 }
 

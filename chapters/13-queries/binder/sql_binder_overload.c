@@ -313,7 +313,7 @@ static enum status build_built_in(struct binder *binder, const struct ast_expr *
     if (bind_has_user_schema(call) && !sql_is_among(written, UUID_FUNCTIONS EXTENSION_FUNCTIONS))
         TRY(bind_qualify(binder, call->schema, call->position, &name));
     /* In a pinned text, the schema would mean a stored function. */
-    if (binder->build->expansions && (bind_has_user_schema(call) || call->slot != 0))
+    if (binder->build->expansions && bind_has_user_schema(call))
         bind_respell_call(binder->arena, binder->build->expansions, call, name);
     if (is_make_interval(call)) return build_interval(binder, call, args, options, out);
     if (has_names(call)) return bind_refuse_call(binder, call, args, CALL_UNDEFINED);

@@ -24,6 +24,8 @@ static const struct record_function *find_record_function(const struct ast_from 
     const struct ast_expr *call = from->calls.items[0];
     if (from->calls.count > 1 || call->kind != AST_CALL || call->of_procedure) return NULL;
     if (call->schema && strcmp(call->schema, "pg_catalog") != 0) return NULL;
+    for (size_t i = 0; i < call->args.count; i++)
+        if (call->args.items[i]->kind == AST_NAMED) return NULL;
     for (size_t i = 0; i < ARRAY_LEN(record_functions); i++) {
         const struct record_function *function = &record_functions[i];
         if (strcmp(call->name, function->name) == 0 && call->args.count == 1U + function->populates)

@@ -174,7 +174,9 @@ static struct ast_expr *call_argument(struct parser *parser) {
 
 bool parser_at_call(struct parser *parser, const char *schema) {
     if (parser_at_self(parser, '(')) return true;
-    if (!schema || !parser_at_operator(parser, "#")) return false;
+    if (!schema || !parser_at_operator(parser, "#") || strcmp(schema, "pg_catalog") == 0 ||
+        strcmp(schema, "information_schema") == 0)
+        return false;
     const struct sql_token *slot = parser_peek(parser, 1);
     return slot->kind == TOKEN_INTEGER && slot->integer <= SQL_SLOTS_MAX &&
            parser_peek(parser, 2)->self == '(';

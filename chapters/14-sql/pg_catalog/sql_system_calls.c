@@ -4,6 +4,7 @@
 
 #include "sql_catalog_probe.h"
 #include "sql_datetime.h"
+#include "sql_expect.h"
 #include "sql_overload.h"
 #include "sql_parts.h"
 #include "sql_system_internal.h"
@@ -163,9 +164,11 @@ static enum status find_edits(struct printer *printer, const struct sql_table *t
     bool has_rival = false;
     TRY(scan(printer, text, &has_rival));
     if (!has_rival || !build.objects->overloads) return STATUS_OK;
-    const struct sql_text *stored = sql_table_texts(&printer->arena, table).items;
-    while (*stored->text != text)
-        stored++;
+    struct sql_texts texts = sql_table_texts(&printer->arena, table);
+    const struct sql_text *stored = NULL;
+    for (size_t i = 0; i < texts.count; i++)
+        if (*texts.items[i].text == text) stored = &texts.items[i];
+    SQL_EXPECT(stored != NULL, printer->error);
     build.expansions = &expansions;
     enum status status = sql_bind_stored(&build, &catalog, table, stored, printer->error);
     if (status != STATUS_OK &&
@@ -182,6 +185,8 @@ static void apply_edits(const struct printer *printer, const char *text, struct 
         struct slice source = printer->tokens[i].source;
         struct token_edit edit = printer->edits[i];
         buf_append(out, copied, (size_t)(source.data - copied));
+        /* In SELECT"f"(x), only the quote separates the words. */
+        if (edit.text && source.data == copied && source.data[0] == '"') buf_append_byte(out, ' ');
         if (edit.opens) buf_append_byte(out, '(');
         buf_append_slice(out, edit.text ? slice_of_string(edit.text) : source);
         if (edit.cast) buf_printf(out, ")::%s", edit.cast);

@@ -7,7 +7,7 @@
 
 #include "sql_system_rows.h"
 
-/* `text` points to one of the descriptor's sql_table_texts. */
+/* `text` is one of the descriptor's sql_table_texts. */
 const char *system_shown_text(struct sql_system *system, const struct sql_table *table,
                               const char *text);
 /* Decides whether a bound call is printed with its schema. */

@@ -22,6 +22,8 @@ REVOKE ALL ON FUNCTION kind(date) FROM PUBLIC;
 REVOKE ALL ON PROCEDURE kind(text) FROM PUBLIC;
 SELECT pg_get_function_arguments(oid), obj_description(oid, 'pg_proc'), proacl IS NULL, oid = 'kind(bigint)'::regprocedure
 FROM pg_proc WHERE proname = 'kind' ORDER BY 1;
+SELECT has_function_privilege('public', f, 'execute') FROM unnest('{kind(text),own.kind(int8),lower(text)}'::text[]) f;
+SELECT has_function_privilege('own.kind(date)', 'execute');
 SELECT 'kind'::regproc;
 SELECT to_regproc('kind'), to_regprocedure('kind(date)');
 
@@ -66,6 +68,9 @@ SELECT parts(1, a => 1);
 SELECT parts(a => 1, a => 1);
 SELECT parts(a => 1, 2);
 SELECT to_json(a => 1);
+SELECT * FROM json_to_record(a => '{}');
+SELECT pg_catalog.abs#2(1);
+SELECT t.v#2 FROM t;
 CREATE INDEX t_parts ON t (parts(c => v, a => 1));
 SELECT pg_get_indexdef('t_parts'::regclass);
 SELECT make_interval(), make_interval(1, days => 3), pg_catalog.make_interval(secs := 1.5, mins => 2);
@@ -92,7 +97,7 @@ SELECT pi(), circle_of(1);
 SET search_path = own, pg_catalog;
 SELECT pi(), circle_of(1);
 SET search_path = own;
-CREATE VIEW squares AS SELECT power(3, 2) AS n;
+CREATE VIEW squares AS SELECT"power"(3, 2) AS n;
 CREATE FUNCTION power(int, int) RETURNS int RETURN 0;
 DO $$BEGIN EXECUTE 'CREATE VIEW squares_again AS ' || pg_get_viewdef('squares'); END$$;
 SELECT * FROM squares, squares_again;
