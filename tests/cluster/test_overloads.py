@@ -58,17 +58,20 @@ def no_index_or_overload_changes_the_function_of_another_role():
 @test
 def only_a_trusted_owner_adds_a_better_match():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
-        session.run("""CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest; CREATE SCHEMA late AUTHORIZATION guest;
+        session.run("""CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest;
+            CREATE SCHEMA late AUTHORIZATION guest;
             CREATE FUNCTION f(bigint) RETURNS text RETURN 'admin'; SET search_path = public, late; SET ROLE guest;
             CREATE FUNCTION late.f(int) RETURNS text RETURN 'guest';
-            CREATE FUNCTION late.g(bigint) RETURNS text RETURN 'wide'; CREATE FUNCTION late.g(int) RETURNS text RETURN 'narrow';
+            CREATE FUNCTION late.g(bigint) RETURNS text RETURN 'wide';
+            CREATE FUNCTION late.g(int) RETURNS text RETURN 'narrow';
             CREATE FUNCTION similarity(text, text) RETURNS int RETURN 7; CREATE TABLE "f()2" (n int)""")
         for statement in ["CREATE FUNCTION f(int) RETURNS int RETURN 0", "ALTER FUNCTION late.f SET SCHEMA public",
                           "ALTER FUNCTION similarity RENAME TO f"]:
             fails("42501", lambda: session.run(statement))
         query = "SELECT f(1), g(1), similarity('a', 'a')"
         equal([("guest", "narrow", "7")], session.query(query).rows)
-        session.run("RESET ROLE; CREATE FUNCTION f(date) RETURNS int RETURN 0; REVOKE ALL ON FUNCTION f(date) FROM PUBLIC")
+        session.run("RESET ROLE; CREATE FUNCTION f(date) RETURNS int RETURN 0")
+        session.run("REVOKE ALL ON FUNCTION f(date) FROM PUBLIC")
         equal([("admin", "narrow", "1")], session.query(query).rows)
         equal("admin", session.run("SET ROLE guest; SELECT public.f(1)")[1].value)
         fails("42501", lambda: session.run("SELECT f(current_date)"))
@@ -106,7 +109,8 @@ def overloads_are_created_from_several_nodes_up_to_the_limit():
 def a_function_finds_overloads_that_are_created_after_it():
     overloads = [f"CREATE FUNCTION f({type}) RETURNS text RETURN '{type}'" for type in ("bigint", "int")]
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
-        session.run("SET check_function_bodies = off; CREATE FUNCTION early(v text = public.f(1)) RETURNS text RETURN v")
+        session.run("SET check_function_bodies = off")
+        session.run("CREATE FUNCTION early(v text = public.f(1)) RETURNS text RETURN v")
         session.run(";".join(overloads + ["CREATE FUNCTION late() RETURNS text RETURN f(1)"]))
         equal([("int", "int")], session.query("SELECT early(), late()").rows)
         equal("v text DEFAULT public.f(1)", session.query("SELECT pg_get_function_arguments('early'::regproc)").value)
@@ -123,7 +127,8 @@ def overloads_names_and_new_winners_need_level_7():
         for statement in ["CREATE FUNCTION f() RETURNS int RETURN 0", "ALTER FUNCTION public.pi RENAME TO f",
                           "SELECT f(n => 1)", "SELECT make_interval()"]:
             fails("0A000", lambda: session.run(statement))
-        equal([("t", "1", "1 day")], session.query("SELECT pi() > 3, similarity('a', 'a'), make_interval(days => 1)").rows)
+        equal([("t", "1", "1 day")],
+              session.query("SELECT pi() > 3, similarity('a', 'a'), make_interval(days => 1)").rows)
 
 
 @test

@@ -1,8 +1,8 @@
 """What can be shown without an old binary: directories that the releases wrote, and their command lines."""
 from cairntest.check import equal, test, within
 from cairntest.processes import until
-from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, NEWEST, cairn, check_keys,
-                      cluster_of, expected, fingerprint, for_later_releases, levels, run_checks, unpack)
+from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, NEWEST, cairn,
+                      check_keys, cluster_of, expected, fingerprint, for_later_releases, levels, run_checks, unpack)
 from stored_json import check_documents
 
 

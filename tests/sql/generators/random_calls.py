@@ -93,7 +93,8 @@ class Calls:
         for table, type in self.tables.items():
             family = NUMBERS if type in NUMBERS else STRINGS
             if type in family[:-1] and self.chance(0.5):
-                self.play(f"SET LOCAL search_path = ''; ALTER TABLE {table} ALTER c TYPE {self.random.choice(family[:-1])}")
+                new_type = self.random.choice(family[:-1])
+                self.play(f"SET LOCAL search_path = ''; ALTER TABLE {table} ALTER c TYPE {new_type}")
 
     def alter(self):
         function = schema, name, types = self.random.choice(self.functions)
