@@ -125,8 +125,11 @@ def overloads_names_and_new_winners_need_level_7():
         session.run("""CREATE FUNCTION f(n int) RETURNS int RETURN n; CREATE FUNCTION pi() RETURNS int RETURN 3;
             CREATE FUNCTION similarity(text, text) RETURNS int RETURN 7; SET search_path = public, pg_catalog""")
         for statement in ["CREATE FUNCTION f() RETURNS int RETURN 0", "ALTER FUNCTION public.pi RENAME TO f",
-                          "SELECT f(n => 1)", "SELECT make_interval()"]:
+                          "SELECT f(n => 1)", "SELECT make_interval()",
+                          "CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT f(n := 1)'"]:
             fails("0A000", lambda: session.run(statement))
+        session.run("""CREATE FUNCTION g(OUT r interval) LANGUAGE plpgsql AS
+            'BEGIN r := make_interval(days => f(1), mins := 1); END'""")
         equal([("t", "1", "1 day")],
               session.query("SELECT pi() > 3, similarity('a', 'a'), make_interval(days => 1)").rows)
 

@@ -101,7 +101,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
             cluster.nodes.remove(late)
         for node in cluster.nodes:
             bank.audit(node)
-            equal(expected(release), run_checks(release, node))
+            equal(expected(release, upgraded=True), run_checks(release, node))
             check_keys(node)
         cairn(cluster, 0, "check")
 

@@ -21,6 +21,11 @@
     " crypt digest gen_random_bytes gen_salt set_limit show_limit show_trgm similarity "           \
     "uuid_generate_v1 uuid_generate_v1mc uuid_generate_v4 "
 
+/* In PostgreSQL, the parameters of these have names too. */
+#define NAMED_IN_POSTGRES                                                                          \
+    " jsonb_insert jsonb_path_exists jsonb_path_match jsonb_path_query jsonb_path_query_array "    \
+    "jsonb_path_query_first jsonb_set make_date make_time make_timestamp make_timestamptz "
+
 struct candidate {
     struct sql_function function;       /* first, because ranking returns its address */
     const struct sql_table *descriptor; /* NULL: it is built-in */
@@ -140,8 +145,9 @@ static enum status collect_stored(struct resolution *r, enum sql_overload_search
         const RoutineDescriptor *routine = at->descriptor->routines[0];
         bool would_fail = routine->procedure || (aggregate_clause(r->call) && !routine->aggregate);
         struct sql_parameter *parameters = bind_fit(binder, r->call, routine, r->args);
-        if (!parameters || (would_fail && r->built_in_decides)) continue;
-        for (uint32_t i = 0; !r->is_level_7 && i < r->arg_count; i++)
+        if (would_fail && r->built_in_decides) parameters = NULL;
+        if (!parameters && r->is_level_7) continue; /* below, it hides those in later schemas */
+        for (uint32_t i = 0; parameters && !r->is_level_7 && i < r->arg_count; i++)
             parameters[i].domain = 0;
         struct candidate candidate = {.function.parameters = parameters,
                                       .descriptor = at->descriptor,
@@ -183,7 +189,7 @@ static enum status guard(struct resolution *r) {
         if (at->trust == SQL_TRUSTED || (at->trust == SQL_UNTRUSTED && shares_owner))
             r->candidates[kept++] = *at;
     }
-    r->count = kept > 1 && !r->is_level_7 ? 1 : kept;
+    r->count = kept;
     return STATUS_OK;
 }
 
@@ -252,6 +258,7 @@ static enum status resolve(struct resolution *r, bool prefers_built_ins, struct 
     TRY(collect_stored(r, r->built_in_decides ? SQL_SEARCH_CACHED : SQL_SEARCH_EXPECTED, &found));
     if (r->count == 0 && !r->built_in_decides) TRY(collect_stored(r, SQL_SEARCH_FRESH, &found));
     if (!r->call->schema && r->count > (r->built_in_decides ? 0 : 1)) TRY(guard(r));
+    if (!r->is_level_7 && r->count > 0) r->count = r->candidates[0].function.parameters ? 1 : 0;
     if (r->count == 0) return STATUS_OK;
     if (built_in || r->is_level_7) add_built_ins(r, &built_ins, &found);
     return rank(r, out);
@@ -316,6 +323,9 @@ static enum status build_built_in(struct binder *binder, const struct ast_expr *
     if (binder->build->expansions && bind_has_user_schema(call))
         bind_respell_call(binder->arena, binder->build->expansions, call, name);
     if (is_make_interval(call)) return build_interval(binder, call, args, options, out);
+    if (has_names(call) && sql_is_among(slice_of_string(name), NAMED_IN_POSTGRES))
+        return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "calling %s with named arguments is not supported", name);
     if (has_names(call)) return bind_refuse_call(binder, call, args, CALL_UNDEFINED);
     return sql_build_function(binder->build, slice_of_string(name), args,
                               (uint32_t)call->args.count, options, call->position, out,

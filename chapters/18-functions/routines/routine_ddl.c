@@ -84,6 +84,24 @@ static enum status check_result_variable(struct ddl *ddl, const RoutineDescripto
     return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "variable \"$0\" does not exist");
 }
 
+/* Release 0.8 parses named arguments only in make_interval, and could run no part of this body. */
+static enum status check_named_arguments(struct ddl *ddl, const char *body) {
+    uint64_t refused = 0; /* a stack of bits, one for each open parenthesis */
+    struct sql_lexer lexer;
+    struct sql_token token = {0};
+    sql_lexer_init(&lexer, ddl->arena, slice_of_string(body));
+    do {
+        bool after_interval = token.name && strcmp(token.name, "make_interval") == 0;
+        TRY(sql_lexer_next(&lexer, &token, ddl->error));
+        if (token.self == '(') refused = refused << 1 | !after_interval;
+        if (token.self == ')') refused >>= 1;
+        if ((refused & 1) && token.kind == TOKEN_OTHER && sql_is_among(token.source, " => := "))
+            return ddl_require_level(ddl, FEATURE_LEVEL_7,
+                                     "calling a function with named arguments");
+    } while (token.kind != TOKEN_END);
+    return STATUS_OK;
+}
+
 /* Applies the statement's options, and parses the body. The routine must have its ID. */
 static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     const struct ast_function *tree = tree_of(ddl);
@@ -105,6 +123,7 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     TRY(routine_check_settings(ddl->context, routine->body, ddl->error));
     if (tree->is_return && !routine->plpgsql) TRY(routine_pin_body(ddl, routine));
     TRY(routine_parse(ddl->arena, ddl->context, routine, &program, ddl->error));
+    TRY(check_named_arguments(ddl, routine->body));
     if (program.has_result_variable) TRY(check_result_variable(ddl, routine));
     for (uint32_t i = 0; i < program.query_count; i++)
         TRY(check_call(ddl, routine, routine_call_of(program.queries[i]->statement)));
