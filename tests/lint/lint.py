@@ -32,9 +32,8 @@ FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
 MANUAL_WORDS_MAX = 48000  # without the generated tables and the pages on earlier releases, which grow with each
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
-LONG_FILES = {"log_store.c": 735, "sql_binder_expr.c": 723,
-              "test_raft_extensions.c": 701, "test_raft_figure2.c": 721, "test_txn_prepare.c": 712,
-              "test_sql_session.c": 741, "test_pg_server.c": 749}
+LONG_FILES = {"log_store.c": 735, "test_raft_extensions.c": 701, "test_raft_figure2.c": 721,
+              "test_txn_prepare.c": 712, "test_sql_session.c": 740, "test_pg_server.c": 749}
 # Chapters whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
 FOLDER_ORDER = {
     "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
@@ -410,7 +409,7 @@ def check_interfaces():
         return
     gone = subprocess.run(["tests/releases/interfaces.py"], text=True, check=True, stdout=subprocess.PIPE).stdout
     for name in gone.splitlines():
-        error("tests/releases/interfaces.txt", 1, f"a release offers {name}, which is gone")
+        error("tests/releases/interfaces.txt", 1, f"a release offers {name}, which is gone or has changed")
 
 
 def check_sizes():
@@ -424,6 +423,8 @@ def check_sizes():
         limit = LONG_FILES.get(os.path.basename(path), FILE_LINES_MAX)
         if len(lines) > limit and not path.endswith("_cases.h"):  # those are tables of expected answers
             error(path, 1, f"{len(lines)} lines; a file is one concept, at most {limit}")
+        if limit > max(len(lines), FILE_LINES_MAX):
+            error(path, 1, f"it has shrunk to {len(lines)} lines; lower or remove its entry in LONG_FILES")
         start = None
         for number, line in enumerate(lines, 1):
             if re.match(r"[A-Za-z_].*\)\s*\{$", line) or (re.match(r"\s+.*\)\s*\{$", line) and start is None

@@ -1,23 +1,27 @@
 #!/usr/bin/env tests/python
 """The names that releases have offered to programs, and whether the tree still has them all.
 
-    interfaces.py            prints each name of interfaces.txt that is gone (`make lint` runs this)
+    interfaces.py            prints each name of interfaces.txt that is gone, and each prototype of the last release's
+                             public headers that is gone or has changed (`make lint` runs this)
     interfaces.py COMMIT     appends the names that this release has added
 
-final/docs/contributing.md says what is offered. Only names are compared, not signatures or behaviour.
+final/docs/contributing.md says what is offered. Behaviour and the fields of structs are not compared.
 """
+import contextlib
 import re
 import subprocess
 import sys
 import tempfile
 import textwrap
 from pathlib import Path
-from typing import Iterable
+from typing import Iterable, Iterator
 
 import cfile
 import metric_list
+import prototypes
+from prototypes import is_public
 
-LIST = Path(__file__).resolve().with_name("interfaces.txt")
+LIST = Path("tests/releases/interfaces.txt")
 FLAG = r'\{"([a-z][\w-]*)",'  # the start of a row of commands, flags or their abbreviations
 Names = set[tuple[str, str]]  # kind and name
 
@@ -30,10 +34,6 @@ def functions(headers: Iterable[Path]) -> set[str]:
     """Declarations and inline definitions start in the first column."""
     declaration = re.compile(r"^(?!typedef)(?:\w[\w *]*[ *])?([a-z]\w*)\((?!\*)", re.MULTILINE)
     return {name for path in headers for name in declaration.findall(cfile.blank_noise(path.read_text()))}
-
-
-def is_public(header: Path) -> bool:
-    return not header.name.endswith(("_internal.h", "_impl.h"))
 
 
 def for_exercises(root: Path) -> set[str]:
@@ -88,11 +88,26 @@ def listed() -> Names:
     return {(kind.rstrip(":"), name) for kind, *names in lines for name in names}
 
 
-def record(release: str) -> None:
+@contextlib.contextmanager
+def tree_of(release: str, *patterns: str) -> Iterator[Path]:
     with tempfile.TemporaryDirectory() as folder:
-        archive = subprocess.run(["git", "archive", release], check=True, stdout=subprocess.PIPE).stdout
+        archive = subprocess.run(["git", "archive", release, *patterns], check=True, stdout=subprocess.PIPE).stdout
         subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-        added = offered(Path(folder)) - listed()
+        yield Path(folder)
+
+
+def lost_prototypes() -> list[str]:
+    release = re.findall(r"^# Added by (\w+)", LIST.read_text(), re.MULTILINE)[-1]
+    if subprocess.run(["git", "cat-file", "-e", release], stderr=subprocess.DEVNULL).returncode != 0:
+        print(f"skipped: prototypes, because the git history lacks release {release}", file=sys.stderr)
+        return []
+    with tree_of(release, "*.h") as released:
+        return prototypes.lost(released, Path())
+
+
+def record(release: str) -> None:
+    with tree_of(release) as released:
+        added = offered(released) - listed()
     with LIST.open("a") as file:
         print(f"\n# Added by {release}", file=file)
         for kind in sorted({kind for kind, _ in added}):
@@ -109,3 +124,5 @@ if __name__ == "__main__":
         today = offered(Path()) | {("exercise", name) for name in all_functions(Path())}
         for kind, name in sorted(listed() - today):
             print(f"{kind} {name}")
+        for prototype in lost_prototypes():
+            print(prototype)

@@ -24,7 +24,9 @@ from generators.random_switches import SWITCHES
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
 LAST_RELEASE = "294fa7ce"
+OLDEST_RELEASE = "9c0c20d7"  # `make soak` compares with it too, so that small regressions cannot add up unseen
 CONFIRMATIONS = 3
+CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
 
 
 class Comparison:
@@ -33,7 +35,7 @@ class Comparison:
         self.build, *self.releases = servers
         self.pool = ThreadPoolExecutor(len(servers))
         self.counts = collections.defaultdict(collections.Counter)  # for each release or switch
-        self.reasons = collections.Counter()
+        self.uses = collections.Counter()  # of each rule, by its line
         self.failures = 0
 
     def on_all(self, method, *arguments):
@@ -44,7 +46,7 @@ class Comparison:
         rules = [next((rule for rule in self.rules if rule.accepts(baseline, kind, factor, title)), None)
                  for kind, factor in factors.items()]
         if all(rules):
-            self.reasons.update({rule.reason for rule in rules})
+            self.uses.update({rule.line for rule in rules})
         else:
             self.failures += 1
         if not all(rules) or self.options.verbose:
@@ -134,9 +136,20 @@ class Comparison:
             _, work = server.measure(role, step)
             print(f"{server.name}, as {role}: {work}", *(plan or ["failed"]), "", sep="\n    ")
 
+    def faulty_rules(self):
+        """After a run of all default statements, yields the rules that are unused or too broad."""
+        compared_elsewhere = {LAST_RELEASE, OLDEST_RELEASE, *SWITCHES} - set(self.counts)
+        for rule in self.rules:
+            uses = self.uses[rule.line]
+            if not uses and rule.baseline not in compared_elsewhere:
+                yield f"this rule matches nothing; remove it: {rule.line}"
+            elif rule.baseline == LAST_RELEASE and "answer" in rule.limits and uses > CHANGED_ANSWERS_MAX:
+                yield f"this rule accepts any answer of {uses} statements; narrow it: {rule.line}"
+
     def summarize(self):
-        for reason, count in self.reasons.items():
-            print(f"{count} accepted: {reason}")
+        for rule in self.rules:
+            if self.uses[rule.line]:
+                print(f"{self.uses[rule.line]} accepted: {rule.reason}")
         for baseline, counts in self.counts.items():
             print(f"against {baseline}: " + ", ".join(f"{count} {what}" for what, count in counts.items()))
         print(f"{self.failures} differences are not accepted")
@@ -205,6 +218,9 @@ def main():
     comparison.summarize()
     if not any(counts["measured"] for counts in comparison.counts.values()):
         sys.exit("no statement could be measured")
+    is_whole = not (options.files or options.seeds or options.step or options.build) and options.seed is None
+    if is_whole and (faults := list(comparison.faulty_rules())):
+        sys.exit("\n".join(faults))
     sys.exit(1 if comparison.failures else 0)
 
 

@@ -105,7 +105,12 @@ def main() -> None:
             if check.is_late():
                 break
     print(f"{total.total()} statements: {summary(total)}")
-    sys.exit(check.report(passed, failed, check.say_left_out(len(scripts) - passed - failed)) or not total["agree"])
+    left_out = check.say_left_out(len(scripts) - passed - failed)
+    if not options.scripts and not left_out:
+        for pattern in run.differences.unused():
+            print(f"FAIL tests/sql/differences: this rule matches nothing; remove it: {pattern}")
+            failed += 1
+    sys.exit(check.report(passed, failed, left_out) or not total["agree"])
 
 
 if __name__ == "__main__":

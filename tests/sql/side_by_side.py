@@ -51,6 +51,7 @@ class Differences:
         pages.append(os.path.join(ROOT, "tests", "sql", "minor-differences.md"))
         manual = " ".join(" ".join(map(read, pages)).split())
         self.rules: list[tuple[list[str], list[str], re.Pattern[str]]] = []
+        self.used: set[int] = set()
         for line in read(os.path.join(ROOT, "tests", "sql", "differences")).splitlines():
             if line.startswith("> "):
                 assert line[2:] in manual, f"tests/sql/differences: the manual does not say: {line[2:]}"
@@ -60,8 +61,15 @@ class Differences:
 
     def allow(self, script: str, text: str, difference: str) -> bool:
         kind, text = difference.partition("\n")[0], " ".join(text.split())
-        return any({script, "*"} & set(scripts) and {kind, "*"} & set(kinds) and pattern.search(text)
-                   for scripts, kinds, pattern in self.rules)
+        matching = {number for number, (scripts, kinds, pattern) in enumerate(self.rules)
+                    if {script, "*"} & set(scripts) and {kind, "*"} & set(kinds) and pattern.search(text)}
+        self.used |= matching
+        return bool(matching)
+
+    def unused(self) -> list[str]:
+        """The patterns that have allowed nothing. The fuzzer's are left out, because no run of it is complete."""
+        return [pattern.pattern for number, (scripts, _, pattern) in enumerate(self.rules)
+                if number not in self.used and "mutations" not in scripts]
 
 
 class Fault(Exception):

@@ -10,6 +10,7 @@ from cairntest.processes import CAIRND, run_program
 from comparison import accepted, workloads
 from comparison.server import ORDINARY, Server
 from comparison.work import FLOOR, Work, growth, rows_in, with_whole_lists
+from side_by_side import Differences
 
 TABLES = """CREATE TABLE t (id int PRIMARY KEY, n int, s text);
     INSERT INTO t SELECT i, i, 'a' FROM generate_series(1, 6000) i;
@@ -44,6 +45,35 @@ def each_kind_of_difference_fails_unless_it_is_accepted():
             equal(1 if expected else 0, comparison.failures, script)
         _, work = new.measure(ORDINARY, ["BEGIN", "SELECT n FROM t WHERE id = 7", "ROLLBACK"] * 40)
         assert work.transactions >= 40 and work.requests >= 40, work
+
+
+@test
+def unused_and_broad_rules_are_reported():
+    last = compare.LAST_RELEASE
+    lines = [f"{last} answer unused", f"{last} answer often", "retired answer once", f"{last} answer once",
+             f"{compare.OLDEST_RELEASE} answer unused"]
+    rules = accepted.parse("\n".join(["> why", *lines]))
+    comparison = compare.Comparison([None], rules, compare.argument_parser().parse_args([]))
+    for title in ["once"] + ["often"] * 11:
+        comparison.counts[last]["statements"] += 1
+        comparison.report(last, {"answer": 1}, title, "")
+    equal(lines[:3], [fault.split(": ")[1] for fault in comparison.faulty_rules()])
+
+
+@test
+def the_fuzzer_excuses_only_the_catalogs():
+    differences = Differences()
+    assert differences.allow("mutations", "SELECT relname FROM pg_catalog . pg_class", "rows")
+    assert not differences.allow("mutations", "SELECT pg_typeof ( 1 )", "rows")
+    assert not differences.allow("mutations", "SELECT pg_catalog . lower ( 'A' )", "rows")
+
+
+@test
+def a_documented_difference_is_unused_until_it_occurs():
+    differences = Differences()
+    before = differences.unused()
+    assert differences.allow("case", "SELECT CASE WHEN i > 100 THEN 1/0 END", "accepted")
+    equal(["then 1/0"], [pattern for pattern in before if pattern not in differences.unused()])
 
 
 @test

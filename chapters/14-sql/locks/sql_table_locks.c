@@ -468,6 +468,13 @@ enum status sql_table_locks_await_job(struct sql_session *session, uint64_t tabl
 
 /* ---- escalation ------------------------------------------------------------------------------ */
 
+static bool should_claim(struct sql_context *context, const struct sql_table *table,
+                         const struct sql_table_lock *lock) {
+    return feature_enabled(context->server->options.features, FEATURE_LEVEL_2) &&
+           sql_advisory_has_room_for_claim(context->server) && !is_private(context, table) &&
+           !find_covering(&sql_session_of(context)->table_locks, lock);
+}
+
 enum status sql_table_locks_escalate(struct sql_context *context, const struct sql_table *table,
                                      enum ast_table_lock mode, bool *taken,
                                      struct sql_error *error) {
@@ -476,10 +483,7 @@ enum status sql_table_locks_escalate(struct sql_context *context, const struct s
                                   .escalated = true};
     struct sql_table_request request = {.lock = lock};
     *taken = false;
-    if (!feature_enabled(context->server->options.features, FEATURE_LEVEL_2) ||
-        !sql_advisory_has_room_for_claim(context->server) || is_private(context, table) ||
-        find_covering(&session->table_locks, &lock) ||
-        compare_with_held(&session->table_locks, &request))
+    if (!should_claim(context, table, &lock) || compare_with_held(&session->table_locks, &request))
         return STATUS_OK;
     TRY(sql_advisory_claim(session, table->id, lock.mode,
                            sql_lock_conflicts(lock.mode) & ~request.passes, taken, error));
@@ -504,6 +508,39 @@ bool sql_table_locks_release_escalated(struct sql_session *session, uint64_t tab
         released = true;
     }
     return released;
+}
+
+bool sql_table_locks_may_exclude_writers(struct sql_context *context,
+                                         const struct sql_table *table) {
+    struct sql_table_lock lock = {table->id, AST_LOCK_EXCLUSIVE, .replicated = true};
+    return should_claim(context, table, &lock);
+}
+
+static enum status exclude_writers(struct sql_context *context, const struct sql_table *table,
+                                   bool nowait, struct sql_error *error) {
+    struct sql_table_request request = {.table = table,
+                                        .lock = {table->id, AST_LOCK_EXCLUSIVE, .replicated = true},
+                                        .nowait = nowait,
+                                        .give_up_ns = 5 * NS_PER_S,
+                                        .spares_writers = true};
+    return acquire_or_withdraw(sql_session_of(context), &request, error);
+}
+
+enum status sql_table_locks_exclude_writers(struct sql_context *context,
+                                            const struct sql_table *table,
+                                            struct sql_error *error) {
+    sql_transaction(context);
+    if (!sql_table_locks_may_exclude_writers(context, table)) return STATUS_OK;
+    enum status status = exclude_writers(context, table, false, error);
+    if (status == STATUS_CANCELLED || status == STATUS_CONFLICT) return status;
+    sql_error_clear(error);
+    return sql_table_locks_catch_up(context, error);
+}
+
+enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
+                                                const struct sql_table *table,
+                                                struct sql_error *error) {
+    return exclude_writers(context, table, true, error);
 }
 
 /* ---- the commit ------------------------------------------------------------------------------ */

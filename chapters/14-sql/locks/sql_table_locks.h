@@ -48,6 +48,17 @@ enum status sql_table_locks_escalate(struct sql_context *context, const struct s
                                      struct sql_error *error) MUST_CHECK;
 /* False if the session has none on the table. It may be suspended meanwhile. Never suspends. */
 bool sql_table_locks_release_escalated(struct sql_session *session, uint64_t table_id);
+/* For released callers: the ordinary EXCLUSIVE lock. False if it is unnecessary or unavailable. */
+bool sql_table_locks_may_exclude_writers(struct sql_context *context,
+                                         const struct sql_table *table);
+/* Takes it and moves the snapshot. OK also if it gives up, after a few seconds or a deadlock. */
+enum status sql_table_locks_exclude_writers(struct sql_context *context,
+                                            const struct sql_table *table,
+                                            struct sql_error *error) MUST_CHECK;
+/* Takes it if that needs no wait, and leaves the snapshot alone. */
+enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
+                                                const struct sql_table *table,
+                                                struct sql_error *error) MUST_CHECK;
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);

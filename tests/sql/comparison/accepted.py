@@ -13,6 +13,7 @@ class Rule(NamedTuple):
     limits: dict[str, float]  # for each kind of difference, the factor that it must stay below
     pattern: re.Pattern
     reason: str
+    line: str
 
     def accepts(self, baseline, kind, factor, text):
         return baseline == self.baseline and factor < self.limits.get(kind, 0) and bool(self.pattern.search(text))
@@ -30,7 +31,7 @@ def parse_rule(line, reason):
         if kind not in KINDS or bool(limit) != (kind in Work._fields):
             raise ValueError(f"{item} is not answer, error, or a counter with a limit, such as rows<5")
         limits[kind] = float(limit or math.inf)
-    return Rule(baseline, limits, re.compile(pattern), reason)
+    return Rule(baseline, limits, re.compile(pattern), reason, line)
 
 
 def parse(text):
