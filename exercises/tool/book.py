@@ -224,10 +224,11 @@ class Book:
     # ---- the order of pages --------------------------------------------------------------------------
 
     def manual_groups(self):
-        """The README's table of documentation: the name and the pages of each group, in order."""
-        section = read("README.md").partition("\n## Documentation\n")[2].partition("\n## ")[0]
+        """The manual's table of contents: the name and the pages of each group, in order."""
+        section = read("final/docs/README.md").partition("\n## Contents\n")[2].partition("\n## ")[0]
         rows = re.findall(r"^\| ([^|]+) \| (\[.*) \|$", section, re.M)
-        return [(group, re.findall(r"\]\((final/docs/[^)#]+)\)", links)) for group, links in rows]
+        return [(group, [f"final/docs/{name}" for name in re.findall(r"\]\(([^)#/]+)\)", links)])
+                for group, links in rows]
 
     def manual(self):
         return [page for _, pages in self.manual_groups() for page in pages]

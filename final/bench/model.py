@@ -78,7 +78,7 @@ def parse_options(words: list[str] | None) -> Namespace:
                         help="first measure the prices and the model's error on real nodes; five more minutes")
     parser.add_argument("--rounds", type=positive, default=3, help="of the calibration (%(default)s)")
     parser.add_argument("--seconds", type=positive, default=3, help="of each of its runs (%(default)s)")
-    parser.add_argument("--publish", action="store_true", help="write the results, and any new prices, to the manual")
+    parser.add_argument("--publish", action="store_true", help="write the results, and any new prices, to the lesson")
     options = parser.parse_args(words)
     if options.rows < ROWS_MIN:
         parser.error(f"--rows must be at least {ROWS_MIN}")

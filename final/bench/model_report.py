@@ -38,7 +38,7 @@ def costs(model: dict[str, Any]) -> str:
 
 
 def caption(model: dict[str, Any], calibration: dict[str, Any]) -> str:
-    text = f"{model['method']} {calibration['method']}"
+    text = f"{model['method']} {calibration['method'].partition(', load average')[0]}."
     one, nine = (model["figures"].get(column, {}).get(f"{STAR_JOIN}: {BUSIEST}") for column in (ONE_NODE, NINE_NODES))
     if one and nine:
         text = f"The star join takes one node {one / nine:.1f} times as much CPU time as the busiest of nine. {text}"

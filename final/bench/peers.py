@@ -148,7 +148,7 @@ PUBLISHED_PARTS = {
     "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
                         (REDIS_CALLS, servers.redis)),
     "tpch": steady_sql("one run of each query", workloads.tpch, "work_mem=64MB", "jit=off"),
-    "tpcc": steady_sql("runs of {write_seconds} s; warehouses: {warehouses}", tpcc.compare),
+    "tpcc": steady_sql("runs of {write_seconds} s; {warehouses} warehouses", tpcc.compare),
     "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query", is_steady=True),
     "backup": Part([partial(backups, ONE_NODE, partial(backup.run_cairn, nodes=1)),
                     partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
@@ -222,8 +222,10 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
     print(f"This took {samples.last_round_s:.0f} s.", flush=True)
     if name in PUBLISHED_PARTS and not options.print:
         series = {"series": samples.series} if samples.series else {}
+        program = Path(processes.CAIRND).read_bytes()
+        attempt = recorded.attempt(recorded.load().get(name, {}), program, samples.rounds == 1)
         publish.write(recorded.save(name, {"method": text, "machine": machine().partition(", load average")[0],
-                                           "figures": reduced(samples, repeating_median), **series}))
+                                           "figures": reduced(samples, repeating_median), **series, **attempt}))
 
 
 def parse_options() -> Namespace:
@@ -298,7 +300,7 @@ def main() -> None:
         if name in lacking:
             print(f"{name}: not run; it needs {lacking[name]} (see final/bench/README.md)")
     for name in [] if options.print else publish.parts_that_vary(recorded.load()):
-        print(f"{name}: a figure did not repeat, so the manual gives its range; try --parts {name} again")
+        print(f"{name}: a figure did not repeat, so the manual gives its range")
     if failed:
         sys.exit(f"bench: these parts failed: {' '.join(failed)}")
     if lacking.keys() >= set(options.parts):

@@ -1,4 +1,4 @@
-"""Generates the figures of the README and of the manual's page from results.json. To run it by hand:
+"""Generates the figures of the README, the manual and the lesson on capacity from results.json. To run it by hand:
 
     tests/python final/bench/publish.py
 
@@ -14,14 +14,15 @@ from html import escape
 from pathlib import Path
 from typing import NamedTuple, Union
 
+import method_report
 import model_report
 import recorded
 from engines import FONT, ROOT, style_sheet
-from model_workloads import TRANSACTIONS
 from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
 from recorded import Record
 
 README, CHART = "README.md", "diagrams/bench-summary.svg"
+LESSON = "chapters/17-operations/capacity.md"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
 TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
@@ -52,16 +53,13 @@ LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {s
 
 HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
 SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
-IN_README = [READS._replace(label="pgbench select-only, per second"),
-             TPCB._replace(label="pgbench tpcb-like, read committed, per second"),
-             SERIALIZABLE._replace(label="the same, serializable, with ten hot rows"),
-             TPCC._replace(label="sysbench-tpcc, two warehouses, per second"), LOAD,
-             TPCH._replace(label="TPC-H queries at scale 0.1, geometric mean, ms"), PUTS]
+IN_README = [READS._replace(label="pgbench reads per second, for five seconds"),
+             Row("sustained", "transactions per second", "pgbench transactions per second, for five minutes"), LOAD]
 SECTIONS = {
     "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
                  for event in ("until writes resume", "until all have a leader")],
     "key-value": [PUTS, Row("key-value", "gets per second", "key-value reads per second")],
-    "backup": [Row("backup", name, name) for name in ("full backup, s", "restore, s")]}
+    "backup": [Row("backup", name, name) for name in ("full backup, s", "uncompressed dump, s", "restore, s")]}
 
 
 def lookup(record: Record, row: Row) -> tuple[str, Cells]:
@@ -134,24 +132,7 @@ def summary_rows(record: Record) -> list[dict[str, str]]:
 
 
 def readme_rows(record: Record) -> list[dict[str, str]]:
-    rows = []
-    for label, cells in (lookup(record, row) for row in IN_README):
-        peer = next((column for column in cells if not column.startswith("Cairn")), None)
-        if peer:
-            rows.append({"measure": label, **{name: cell(cells, name) for name in (ONE_NODE, THREE_NODES)},
-                         "compared with": f"{peer}: {cell(cells, peer)}"})
-    return rows
-
-
-def scale_out(record: Record) -> str:
-    """How nine nodes compare with three; empty if the model has not run."""
-    if "model" not in record:
-        return ""
-    nine, three = (record["model"]["figures"][column] for column in (model_report.NINE_NODES, THREE_NODES))
-    gains = [nine[name] / three[name] for name in TRANSACTIONS]
-    errors = [record["calibration"]["errors"][THREE_NODES][name] for name in TRANSACTIONS]
-    return (f"nine nodes serve {two_digits(min(gains))} to {two_digits(max(gains))} times as many transactions as "
-            f"three (its error is {min(errors):+d} to {max(errors):+d} % at three nodes, and unchecked beyond)")
+    return [{name: text for name, text in row.items() if name != ONE_NODE} for row in plain_rows(record, IN_README)]
 
 
 def query_speeds(record: Record) -> list[float]:
@@ -159,34 +140,21 @@ def query_speeds(record: Record) -> list[float]:
     return [theirs[query] / ours[query] for query in theirs if query in ours]
 
 
-def sentences(record: Record) -> list[str]:
-    """Three nodes against PostgreSQL, with the reasons."""
+def details(record: Record) -> str:
+    """What the totals and means of the first table hide."""
     found = []
-    if reads := speed(record, READS):
-        found.append(f"**Reads** are {in_words(reads)}: a read needs one round trip to its range's leader and no log "
-                     "entry, and one event loop serves all connections without switching processes.")
-    if tpcb := speed(record, TPCB):
-        serializable = speed(record, SERIALIZABLE)
-        levels = f" at read committed and {in_words(serializable)} at serializable" if serializable else ""
-        conflicts = "; at serializable, conflicting updates wait, where PostgreSQL aborts them" if serializable else ""
-        found.append(f"**Transactions** are {in_words(tpcb)}{levels}: three replicas log and apply every write on the "
-                     f"same cores, and a row stays locked while its commit is replicated{conflicts}.")
-    if load := speed(record, LOAD):
-        found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log of each "
-                     "replica, and adding the primary key rewrites the table.")
-    if tpch := speed(record, TPCH):
+    copy, *builds = (speed(record, Row("load", f".*, {step}, s", step), ONE_NODE)
+                     for step in ("COPY", "primary key", "index on an integer", "unique index on text"))
+    if copy and all(builds):
+        times = [1 / factor for factor in builds if factor]
+        found.append(f"Even without replication, the load's COPY takes {two_digits(1 / copy)} times as long as "
+                     f"PostgreSQL's, and the key and each index {two_digits(min(times))} to {two_digits(max(times))} "
+                     "times.")
+    if speed(record, TPCH):
         speeds = query_speeds(record)
-        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average; those whose times repeat "
-                     f"range from {in_words(min(speeds))} to {in_words(max(speeds))}.")
-    clauses = []
-    if gains := scale_out(record):
-        clauses.append(f"in a [model](#capacity), {gains}")
-    if failover_s := cell(lookup(record, FAILOVER)[1], THREE_NODES):
-        clauses.append(f"writes resume {failover_s} s after a node is killed, which is the time to miss "
-                       "its heartbeats and elect new leaders")
-    if clauses:
-        found.append(f"**Scale-out and failover:** {'; '.join(clauses)}.")
-    return found
+        found.append(f"The TPC-H queries whose times repeat range from {in_words(min(speeds))} to "
+                     f"{in_words(max(speeds))}.")
+    return textwrap.fill(" ".join(found), 140, break_on_hyphens=False)
 
 
 def svg_head(title: str, width: int, height: int) -> list[str]:
@@ -242,20 +210,6 @@ def chart(record: Record) -> str:
     return "\n".join([*lines, "</svg>", ""])
 
 
-def bullets(items: list[str]) -> str:
-    return "\n".join(textwrap.fill(f"- {item}", 140, subsequent_indent="  ", break_on_hyphens=False) for item in items)
-
-
-def runs(record: Record) -> list[str]:
-    parts = {name: entry for name, entry in record.items() if "machine" in entry}
-    machines = list(dict.fromkeys(entry["machine"] for entry in parts.values()))
-    methods = {name: f"`{name}`: {entry['method'].removeprefix('Median of 3 rounds; ')}"
-               for name, entry in parts.items()}
-    if len(machines) == 1:
-        return [f"The machine has {machines[0]}.", bullets(list(methods.values()))]
-    return [bullets([f"{methods[name]} On {entry['machine']}." for name, entry in parts.items()])]
-
-
 def with_blocks(text: str, blocks: dict[str, list[str]]) -> str:
     for name, paragraphs in blocks.items():
         before, opening, rest = text.partition(f"<!-- bench: {name} -->\n")
@@ -271,14 +225,17 @@ def files(record: Record, root: Path) -> dict[str, str]:
     model = [each(record["model"], record["calibration"])
              for each in (model_report.rates, model_report.caption) if "model" in record]
     blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
-    blocks |= {"model": model, "runs": runs(record),
-               "summary": [bullets(sentences(record)), table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})"]}
     blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": []}
     charts = {CHART: chart(record)}
     if "sustained" in record:
         charts[TIMELINE] = timeline(record["sustained"]["series"])
         blocks["sustained"] = [table(all_rows(record, "sustained")), f"![{TIMELINE_TITLE}](../../{TIMELINE})"]
+    for part, paragraphs in blocks.items():
+        paragraphs.insert(1, method_report.runs(record, part))
+    blocks |= {"runs": method_report.paragraphs(record),
+               "summary": [table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})", details(record)]}
     return {PAGE: with_blocks((root / PAGE).read_text(), blocks), **charts,
+            LESSON: with_blocks((root / LESSON).read_text(), {"model": model}),
             README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
 
 

@@ -175,12 +175,15 @@ def only_figures_that_were_measured_and_repeat_are_published():
               "load": part(one={total: 4}, three={total: "5 to 9"}, other={total: 2})}
     files = publish.files(record, Path(ROOT))
     page = files[publish.PAGE]
-    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |  |  |",
-           "**Transactions** are 2 times slower:")
-    assert "**Loads**" not in page and "reads per second" not in page, page
-    within(files[publish.README], "| 900 | 500 | PostgreSQL: 1,000 |")
+    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |  |  |")
+    assert "the load's COPY" not in page and "reads per second" not in page, page
+    within(files[publish.README], "30 MB, s | 5 to 9 | 2 |")
     equal(["0.9", "0.5", "0.5"], re.findall(r">(0\.\d)</text>", files[publish.CHART]))
     equal(["load"], publish.parts_that_vary(record))
+    for program, is_first_round, is_repeated in (b"a", True, False), (b"a", False, False), (b"a", True, True), \
+            (b"a", False, True), (b"b", True, False):
+        record["load"] |= publish.recorded.attempt(record["load"], program, is_first_round)
+        equal(is_repeated, "This part was repeated" in publish.files(record, Path(ROOT))[publish.PAGE])
 
 
 @slow
