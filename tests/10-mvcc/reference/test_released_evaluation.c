@@ -17,7 +17,7 @@ static enum status declare_everything(struct evaluation *evaluation, struct erro
 
 static void run_command(enum status (*evaluate)(struct evaluation *, struct error *)) {
     struct command command = {.id = TEST_COMMAND,
-                              .kind = COMMAND_WRITE,
+                              .kind = COMMAND_LOCK,
                               .name = "test",
                               .declare = declare_everything,
                               .evaluate = evaluate};

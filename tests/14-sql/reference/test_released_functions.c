@@ -65,7 +65,7 @@ TEST("1", 0, tree_string_makes_a_literal) {
 }
 
 TEST("1", 0, the_error_about_a_busy_table_gives_its_id) {
-    struct sql_column column = {.state = SQL_WRITE_ONLY};
+    struct sql_table_column column = {.state = SQL_WRITE_ONLY};
     struct sql_table table = {.id = 42, .name = "t", .columns = &column, .column_count = 1};
     struct sql_error error = {0};
     assert_int_equal(0, sql_catalog_busy_table(NULL, &error));
@@ -82,6 +82,8 @@ SQL_TEST("1", 0, excluding_writers_takes_the_exclusive_lock) {
     client_open(&writer, client->fixture);
     run(client, "CREATE TABLE t (id int PRIMARY KEY)");
     run(client, "BEGIN; SELECT * FROM t");
+    struct sql_catalog_pins pins = {0};
+    context->catalog.pins = &pins;
     assert_status(STATUS_OK, sql_catalog_view_find(&context->catalog, NULL, "t", &table, &error));
     assert_true(sql_table_locks_may_exclude_writers(context, table));
 
@@ -93,5 +95,7 @@ SQL_TEST("1", 0, excluding_writers_takes_the_exclusive_lock) {
     assert_status(STATUS_OK, sql_table_locks_exclude_writers(context, table, &error));
     assert_false(sql_table_locks_may_exclude_writers(context, table));
     assert_fails("55P03", &writer, "LOCK t IN ROW EXCLUSIVE MODE NOWAIT");
+    context->catalog.pins = NULL;
+    sql_catalog_pins_release(&pins);
     client_close(&writer);
 }
