@@ -69,7 +69,7 @@ class Differences:
     def unused(self) -> list[str]:
         """The patterns that have allowed nothing. The fuzzer's are left out, because no run of it is complete."""
         return [pattern.pattern for number, (scripts, _, pattern) in enumerate(self.rules)
-                if number not in self.used and "mutations" not in scripts]
+                if number not in self.used and not {"mutations", "sometimes"} & set(scripts)]
 
 
 class Fault(Exception):
