@@ -58,7 +58,7 @@ enum status trigger_update_vector(struct sql_eval_context *eval, const struct sq
             is_stale |= update->assignments[a].column == text;
         if (status != STATUS_OK || row[text].is_null) continue;
         buf_append_slice(&document, row[text].text);
-        buf_append_byte(&document, ' ');
+        buf_append_byte(&document, '\0'); /* ends any markup that the column leaves open */
         status = sql_text_may_grow(eval->arena, &document, error);
     }
     if (status == STATUS_OK && is_stale)

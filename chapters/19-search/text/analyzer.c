@@ -99,15 +99,21 @@ bool analyzer_next(struct analyzer *analyzer, struct text_token *token, struct s
 
 /* ---- documents ------------------------------------------------------------------------------- */
 
+/* tsvector_update_trigger separates its columns with NULs. Each is tokenized by itself. */
 static enum status add_text(struct analyzer *analyzer, struct sql_tsvector_builder *builder,
                             struct slice text, struct sql_error *error) {
     struct text_token token;
     struct slice lexeme;
     bool found = false;
-    for (analyzer_start(analyzer, text); analyzer_next(analyzer, &token, &lexeme);) {
-        if (lexeme.len == 0) continue;
-        found = true;
-        TRY(sql_tsvector_add(builder, lexeme, (struct sql_position){analyzer->position, 0}, error));
+    for (size_t at = 0, len; at < text.len; at += len + 1) {
+        len = strnlen((const char *)text.data + at, text.len - at);
+        analyzer_start(analyzer, slice_of(text.data + at, len));
+        while (analyzer_next(analyzer, &token, &lexeme)) {
+            if (lexeme.len == 0) continue;
+            found = true;
+            TRY(sql_tsvector_add(builder, lexeme, (struct sql_position){analyzer->position, 0},
+                                 error));
+        }
     }
     analyzer->position += found; /* a phrase does not reach into the next text */
     return STATUS_OK;

@@ -89,3 +89,6 @@ DROP TRIGGER words ON article;
 SET client_min_messages = warning;
 CREATE INDEX ON article USING gist (words);
 SELECT id FROM article WHERE words @@ to_tsquery('english', 'lake');
+-- Markup does not reach into the next column.
+CREATE TRIGGER words BEFORE INSERT ON article FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.english', title, content);
+INSERT INTO article (id, title, content) VALUES (5, 'Uses of <script>', 'Loading code'), (6, 'If x <y', 'then y> x'), (7, '', 'Untitled') RETURNING words;
