@@ -108,10 +108,9 @@ static enum status run(struct fold *fold, const AggregateDescriptor *aggregate,
     return aggregate->n_functions > 1 ? call(fold, &fold->final) : STATUS_OK;
 }
 
-enum status aggregate_fold(struct sql_context *context, const RoutineDescriptor *routine,
+static enum status compute(struct sql_context *context, const RoutineDescriptor *routine,
                            const struct sql_eval_context *eval, const struct sql_datum *values,
                            struct sql_datum *out, struct sql_error *error) {
-    assert(context); /* no index can have an aggregate */
     struct fold fold = {.context = context, .eval = *eval, .error = error};
     fold.transition =
         (struct callee){.arg_count = 2, .result = sql_routine_type(routine->aggregate->state_oid)};
@@ -130,6 +129,63 @@ enum status aggregate_fold(struct sql_context *context, const RoutineDescriptor 
     for (size_t i = 0; i < ARRAY_LEN(arenas); i++)
         arena_deinit(arenas[i]);
     return status;
+}
+
+/* The latest results of immutable aggregates. A window passes its frame again for each row of the
+ * partition, and folding it each time would be quadratic. */
+enum { CACHED_FOLDS = 8 };
+struct fold_cache {
+    struct cached_fold {
+        struct arena arena;
+        struct slice definition, values;
+        struct sql_datum result;
+        uint64_t epoch; /* a built-in function may depend on settings */
+    } items[CACHED_FOLDS];
+    uint64_t added;
+};
+
+void aggregate_clear_cache(struct routine_session *session) {
+    if (!session || !session->folds) return;
+    for (size_t i = 0; i < CACHED_FOLDS; i++)
+        arena_deinit(&session->folds->items[i].arena);
+    mem_free(session->folds);
+    session->folds = NULL;
+}
+
+static bool is_immutable(const AggregateDescriptor *aggregate) {
+    for (size_t i = 0; i < aggregate->n_functions; i++) {
+        const RoutineDescriptor *function = aggregate->functions[i]->routine;
+        if (function && function->volatility != SQL_IMMUTABLE) return false;
+    }
+    return true;
+}
+
+enum status aggregate_fold(struct sql_context *context, const struct routine_entry *entry,
+                           const struct sql_eval_context *eval, const struct sql_datum *values,
+                           struct sql_datum *out, struct sql_error *error) {
+    assert(context); /* no index can have an aggregate */
+    const RoutineDescriptor *routine = entry->function.program.routine;
+    struct routine_session *session = routine_session_of(context);
+    if (values->is_null || !is_immutable(routine->aggregate))
+        return compute(context, routine, eval, values, out, error);
+    for (size_t i = 0; session->folds && i < CACHED_FOLDS; i++) {
+        const struct cached_fold *item = &session->folds->items[i];
+        if (item->epoch != context->epoch || !slice_equal(item->definition, entry->packed) ||
+            !slice_equal(item->values, values->text))
+            continue;
+        *out = sql_datum_dup(eval->arena, &item->result);
+        return STATUS_OK;
+    }
+    TRY(compute(context, routine, eval, values, out, error));
+    if (!session->folds) session->folds = MEM_NEW(struct fold_cache);
+    struct cached_fold *item = &session->folds->items[session->folds->added++ % CACHED_FOLDS];
+    arena_deinit(&item->arena);
+    arena_init_from(&item->arena, &context->memory);
+    item->definition = arena_dup_slice(&item->arena, entry->packed);
+    item->values = arena_dup_slice(&item->arena, values->text);
+    item->result = sql_datum_dup(&item->arena, out);
+    item->epoch = context->epoch;
+    return sql_arena_check(&item->arena, error);
 }
 
 enum status aggregate_check_owner(struct sql_context *context, const RoutineDescriptor *routine,

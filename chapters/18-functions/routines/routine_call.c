@@ -50,6 +50,7 @@ void routine_repeat_statement(struct sql_context *context) {
 }
 
 void routine_end_statement(struct sql_context *context) {
+    aggregate_clear_cache(*sql_plugin_session_state(context, &routines_plugin));
     if (!context->hold_notice) return;
     struct routine_notices *notices = &routine_session_of(context)->notices;
     context->hold_notice = NULL;
@@ -119,6 +120,7 @@ void routine_end_session(struct sql_context *context) {
     if (!session) return;
     while (session->cache)
         evict_oldest(session);
+    aggregate_clear_cache(session);
     mem_free(session->notices.held);
     mem_free(session);
 }
@@ -323,8 +325,7 @@ enum status routine_call_entry(struct sql_context *context, struct routine_entry
                                struct sql_datum *out, struct sql_error *error) {
     const struct pl_program *program = &entry->function.program;
     struct pl_frame frame;
-    if (program->routine->aggregate)
-        return aggregate_fold(context, program->routine, eval, args, out, error);
+    if (program->routine->aggregate) return aggregate_fold(context, entry, eval, args, out, error);
     if (program->result == PL_TRIGGER_ROW)
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "trigger functions can only be called as triggers");

@@ -25,6 +25,7 @@ struct routine_entry {
 struct routine_session {
     struct routine_entry *cache;
     struct routine_notices notices;
+    struct fold_cache *folds; /* of the current statement, or NULL */
     unsigned depth, trigger_depth;
     uint64_t running; /* the ID of the innermost stored function, or 0 */
 };
@@ -60,11 +61,12 @@ enum status routine_call_entry(struct sql_context *context, struct routine_entry
 enum status routine_run_block(struct sql_context *context, const char *body, struct arena *arena,
                               struct sql_error *error) MUST_CHECK;
 
-/* aggregate_fold.c. `routine` is that of a bound call, and `values` an array, or NULL if the group
+/* aggregate_fold.c. `entry` is that of a bound call, and `values` an array, or NULL if the group
  * is empty. Results live in eval->arena. */
-enum status aggregate_fold(struct sql_context *context, const RoutineDescriptor *routine,
+enum status aggregate_fold(struct sql_context *context, const struct routine_entry *entry,
                            const struct sql_eval_context *eval, const struct sql_datum *values,
                            struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+void aggregate_clear_cache(struct routine_session *session); /* NULL is fine */
 enum status aggregate_initial_state(const struct sql_eval_context *eval,
                                     const AggregateDescriptor *aggregate, struct sql_datum *out,
                                     struct sql_error *error) MUST_CHECK;

@@ -85,3 +85,10 @@ DROP FUNCTION times, extend, middle, keep CASCADE;
 \da
 REVOKE CREATE ON SCHEMA public FROM aggregator;
 DROP ROLE aggregator;
+
+-- Rows with the same window frame share one fold. Each call prints a notice.
+CREATE FUNCTION noisy_add(numeric, numeric) RETURNS numeric LANGUAGE plpgsql IMMUTABLE AS $$BEGIN RAISE NOTICE 'add'; RETURN $1 + $2; END$$;
+CREATE AGGREGATE noisy_sum(numeric) (SFUNC = noisy_add, STYPE = numeric, INITCOND = 0);
+SELECT part, noisy_sum(n) OVER (PARTITION BY part) FROM (VALUES (1, 1.0), (1, 2), (2, 1.00), (2, 2)) v(part, n) ORDER BY 1;
+ALTER FUNCTION noisy_add VOLATILE;
+SELECT noisy_sum(1) FROM generate_series(1, 3) n GROUP BY n;
