@@ -464,6 +464,13 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
     struct sql_typed type;
     struct sql_expr *arg = NULL;
     uint32_t domain = 0;
+    const struct ast_expr *call = expr->args.items[0];
+    if (expr->name && call->kind == AST_CALL && strcmp(call->name, "GRANT_FIELD") == 0 &&
+        bind_may_name_row(binder, call->args.items[0])) {
+        struct ast_expr field = *expr; /* the parser took (t).grantor for a field of a grant */
+        field.args = call->args;
+        return bind_field(binder, &field, out);
+    }
     TRY(bind_cast_type(binder, expr->type, &type, &domain));
     if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type)) {
         struct sql_typed element = {sql_type_element(type.type), type.typmod};

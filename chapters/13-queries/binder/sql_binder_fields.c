@@ -92,6 +92,11 @@ enum status bind_row_fields(struct binder *binder, const struct ast_expr *row, b
             status = bind_expr(binder, item, &out->values[out->count - 1]);
         }
         TRY(status);
+        if (inner.present && item->kind != AST_STAR) { /* NULL differs from a row of NULLs */
+            add_field(binder, out, NULL, NULL);
+            TRY(sql_build_test(binder->build, SQL_EXPR_IS_NULL, false, false, inner.present,
+                               item->position, &out->values[out->count - 1], binder->error));
+        }
         for (uint32_t f = 0; f < inner.count; f++)
             add_field(binder, out, NULL, inner.values[f]);
         TRY(sql_arena_check(binder->arena, binder->error));
@@ -125,19 +130,28 @@ static enum status bind_row_call(struct binder *binder, const struct ast_expr *e
     block->row_nesting = binder->nesting + 1;
     enum status status = bind_expr(binder, expr, out);
     block->row_nesting = outer;
-    if (status == STATUS_OK) bind_polymorphic_column(binder, *out);
-    return status;
+    TRY(status);
+    bind_polymorphic_column(binder, *out);
+    const RoutineDescriptor *routine = sql_expr_routine(*out);
+    if (routine && routine->result_table != 0)
+        sql_build_mention(binder->build, (struct sql_mention){SQL_MENTION_RESULT, -1,
+                                                              .id = routine->result_table});
+    return STATUS_OK;
+}
+
+bool bind_omit_null_row(struct binder *binder, struct sql_expr *call) {
+    const RoutineDescriptor *routine = sql_expr_routine(call);
+    if (!routine || routine->returns_set || !bound_returns_record(call)) return false;
+    RoutineDescriptor definition = *routine;
+    definition.omits_null_row = true;
+    call->args[call->arg_count - 1] = bind_definition_argument(binder, &definition);
+    return true;
 }
 
 /* `value` has a call that returns a row as its second argument. */
 static struct sql_expr *use_call(struct binder *binder, struct sql_expr *value) {
     struct sql_expr *call = value->args[1];
-    const RoutineDescriptor *routine = sql_expr_routine(call);
-    if (!routine || routine->returns_set) return value;
-    RoutineDescriptor definition = *routine;
-    definition.omits_null_row = true;
-    call->args[call->arg_count - 1] = bind_definition_argument(binder, &definition);
-    return bind_call_as_subquery(binder, value, call);
+    return bind_omit_null_row(binder, call) ? bind_call_as_subquery(binder, value, call) : value;
 }
 
 /* (number, fields...) */

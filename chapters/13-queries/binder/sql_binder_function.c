@@ -4,6 +4,7 @@
  * of its own, which is asked with what the arguments take from the relations before it. */
 #include "feature_level.h"
 #include "sql_binder_internal.h"
+#include "sql_row_call.h"
 
 static const char *const in_from = "functions in FROM";
 
@@ -149,6 +150,8 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
         TRY(sql_build_output(binder->build, *bound, bound, binder->error));
         mention_result(binder, from, sql_expr_routine(*bound));
         bool alias = from->alias != NULL && from->calls.count == 1;
+        if (alias && strcmp(from->alias, SQL_ROW_CALL_ALIAS) == 0)
+            bind_omit_null_row(binder, *bound);
         add_columns(binder, relation, &columns, *bound,
                     alias ? from->alias : bind_output_name(call));
     }

@@ -524,6 +524,8 @@ enum status bind_all_fields(struct binder *binder, const struct ast_expr *star) 
 /* As bind_expr, but a row becomes its text, and then *is_row is set. */
 enum status bind_or_print(struct binder *binder, const struct ast_expr *expr, struct sql_expr **out,
                           bool *is_row) MUST_CHECK;
+/* Makes the call yield no row for a NULL row. False unless it returns a single row. */
+bool bind_omit_null_row(struct binder *binder, struct sql_expr *call);
 /* 0A000 if the query would sort or group the text of a row in place of the row. */
 enum status bind_check_records(struct binder *binder, const struct bound_select *select) MUST_CHECK;
 /* The rows of VALUES, with the fields of record variables in place of `r.*`. */

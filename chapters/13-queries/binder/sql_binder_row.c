@@ -224,6 +224,23 @@ static enum status compare_records(struct binder *binder, const struct ast_expr 
     return sql_build_case(build, NULL, &both, &result, 1, NULL, at, out, error);
 }
 
+/* A record that was never assigned has no fields to test. NOT_FOUND for any other operand. */
+static enum status test_unassigned(struct binder *binder, const struct ast_expr *test,
+                                   struct sql_expr **out) {
+    struct sql_build *build = binder->build;
+    const struct ast_expr *arg = test->args.items[0];
+    const struct ast_expr present = {.kind = AST_COLUMN, .table = arg->name, .name = ""};
+    bool has_columns = binder->block->scope.relation_count > 0 || binder->block->around;
+    if (test->kind != AST_IS_NULL || arg->kind != AST_COLUMN || arg->table || has_columns ||
+        !build->variables || build->stored_text)
+        return STATUS_NOT_FOUND;
+    enum status as_value =
+        build->variables->bind(build->variables, build, arg, out, &(struct sql_error){0});
+    if (as_value == STATUS_OK || as_value == STATUS_NOT_FOUND) return STATUS_NOT_FOUND;
+    TRY(build->variables->bind(build->variables, build, &present, out, binder->error));
+    return test_null(binder, test->negated, out);
+}
+
 enum status bind_row_test(struct binder *binder, const struct ast_expr *expr,
                           struct sql_expr **out) {
     bool is_equality =
@@ -232,7 +249,8 @@ enum status bind_row_test(struct binder *binder, const struct ast_expr *expr,
         return STATUS_NOT_FOUND;
     for (size_t i = 0; i < expr->args.count; i++) {
         const struct ast_expr *arg = expr->args.items[i];
-        if (arg->kind != AST_ROW && !bind_may_name_row(binder, arg)) return STATUS_NOT_FOUND;
+        if (arg->kind != AST_ROW && !bind_may_name_row(binder, arg))
+            return test_unassigned(binder, expr, out);
     }
     if (is_row_comparison(expr)) return STATUS_NOT_FOUND;
     struct row_fields rows[2] = {0};

@@ -99,6 +99,8 @@ struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
     parser_expect_self(parser, '.');
     const char *name = parser_accept_operator(parser, "*") ? NULL : parser_label(parser);
     if (parser_failed(parser)) return NULL;
+    if (!name && value->kind == AST_CALL && !may_call_row_function(value)) /* as in FROM */
+        value->name = strcmp(value->name, "aclexplode") == 0 ? "ACLEXPLODE" : "PG_EXPANDARRAY";
     if (!name || may_call_row_function(value)) return row_field(parser, value, name, position);
     if (is_trigger_row(value)) {
         value->table = value->name;

@@ -196,10 +196,9 @@ static enum status run_assignment(struct pl_frame *frame, const struct pl_statem
 }
 
 static enum status run_return(struct pl_frame *frame, const struct pl_statement *statement) {
-    bool returns_row = frame->function->program.result == PL_TRIGGER_ROW;
-    const struct pl_value *record = returns_row ? pl_record_of(frame, statement->query) : NULL;
-    if (record) frame->result = *record;
-    if (!record && statement->query)
+    if (frame->function->program.result == PL_TRIGGER_ROW)
+        TRY(pl_evaluate_row(frame, statement->query, &frame->result));
+    else if (statement->query)
         TRY(frame->rows ? pl_return_next(frame, statement)
                         : pl_evaluate(frame, statement->query, &frame->result.datum));
     frame->flow = PL_RETURNED;

@@ -4,6 +4,7 @@
 #include "mem.h"
 #include "sql_ast_walk.h"
 #include "sql_datetime.h"
+#include "sql_row_call.h"
 
 /* Of expressions and statements that may run on whatever is left of their caller's stack. */
 enum { SHALLOW_DEPTH = 24 };
@@ -88,13 +89,16 @@ static bool is_call(const struct ast_expr *node) { return node->kind == AST_CALL
 
 /* SELECT * FROM f() for f(), and SELECT (ROW(a, b)).* for ROW(a, b). Either evaluates `row`
  * once. */
-static const struct ast_statement *select_fields(struct arena *arena,
+static const struct ast_statement *select_fields(struct pl_parser *pl,
                                                  const struct ast_statement *statement) {
+    const RoutineDescriptor *routine = pl->program->routine;
+    struct arena *arena = pl->sql.arena;
     struct ast_exprs row = {&statement->select->targets->value, 1};
     struct ast_select *select = ARENA_NEW(arena, struct ast_select);
     struct ast_expr star = {.kind = AST_FIELD, .star = true, .args = row};
     if (row.items[0]->kind == AST_CALL) {
-        struct ast_from from = {.kind = AST_FROM_FUNCTION, .alias = PL_SCALAR_COLUMN, .calls = row};
+        struct ast_from from = {.kind = AST_FROM_FUNCTION, .calls = row};
+        if (routine->plpgsql || !routine->returns_set) from.alias = SQL_ROW_CALL_ALIAS;
         star = (struct ast_expr){.kind = AST_STAR};
         select->from = ARENA_NEW(arena, struct ast_from *);
         select->from[select->from_count++] = arena_dup(arena, &from, sizeof from);
@@ -118,7 +122,7 @@ static const struct pl_query *add_query(struct pl_parser *pl,
         pl->program->self_contained = false;
     const struct ast_expr *expr = query->expr;
     if (expr && (expr->kind == AST_ROW || (is_call(expr) && needs_catalog(expr))))
-        query->fields = add_query(pl, select_fields(pl->sql.arena, statement));
+        query->fields = add_query(pl, select_fields(pl, statement));
     return query;
 }
 

@@ -51,9 +51,6 @@ struct pl_variable {
     const RoutineArgument *output; /* the OUT parameter that it stands for, or NULL */
 };
 
-/* The only column of a query's `fields`, if its function turns out to return a scalar. */
-#define PL_SCALAR_COLUMN "?scalar?"
-
 /* A SQL statement. An expression x is SELECT x. */
 struct pl_query {
     const struct ast_statement *statement;

@@ -7,6 +7,7 @@
 #include "routine_overload.h"
 #include "sql_catalog_store.h"
 #include "sql_plugin_api.h"
+#include "sql_row_call.h"
 
 enum { WHOLE_VARIABLE = -1, PRESENCE = -2 };
 
@@ -456,10 +457,10 @@ enum status pl_evaluate_row(struct pl_frame *frame, const struct pl_query *query
     struct routine_rows rows = {.arena = &frame->scratch, .keep = 1, .limit = 2};
     TRY(run_static(frame, query->fields, &rows));
     if (rows.count > 1) return refuse_several_rows(frame);
-    out->is_record = rows.column_count != 1 || strcmp(rows.columns->name, PL_SCALAR_COLUMN) != 0;
+    out->is_record = rows.column_count != 1 || strcmp(rows.columns->name, SQL_ROW_CALL_ALIAS) != 0;
     if (out->is_record) {
         out->shape = pl_shape_of(rows.columns, rows.column_count);
-        out->fields = rows.values;
+        out->fields = rows.count > 0 ? rows.values : NULL;
     } else if (rows.count > 0) {
         out->datum = rows.values[0];
     }

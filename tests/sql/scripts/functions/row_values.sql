@@ -93,3 +93,45 @@ UPDATE crate SET label = 'new' WHERE id IN (2, 3);
 INSERT INTO crate VALUES (4, 'four', 4);
 SELECT * FROM history ORDER BY id, op;
 DROP TYPE ripeness;
+
+-- A view depends on the column that it selects from a function's row.
+CREATE TABLE pallet (id int, grantor text, spare int);
+INSERT INTO pallet VALUES (1, 'ann');
+CREATE FUNCTION find_pallet(int) RETURNS pallet LANGUAGE sql AS 'SELECT * FROM pallet WHERE id = $1';
+CREATE VIEW first_grantor AS SELECT (find_pallet(1)).grantor;
+ALTER TABLE pallet DROP grantor;
+ALTER TABLE pallet ALTER grantor TYPE varchar(9);
+ALTER TABLE pallet DROP spare;
+TABLE first_grantor;
+
+-- A NULL row stays NULL when it is assigned or returned. So is a record that was never assigned.
+CREATE FUNCTION by_sql(int) RETURNS pallet LANGUAGE sql AS 'SELECT find_pallet($1)';
+CREATE FUNCTION by_set(int) RETURNS SETOF pallet LANGUAGE sql AS 'SELECT find_pallet($1)';
+CREATE FUNCTION by_return(int) RETURNS pallet LANGUAGE plpgsql AS 'BEGIN RETURN find_pallet($1); END';
+CREATE FUNCTION by_assignment() RETURNS TABLE (was_null bool, was_set bool, object jsonb) LANGUAGE plpgsql AS $$
+DECLARE previous record;
+BEGIN
+    was_null := previous IS NULL;
+    was_set := previous IS NOT NULL;
+    RETURN NEXT;
+    previous := find_pallet(2);
+    object := to_jsonb(previous);
+    RETURN NEXT;
+END $$;
+SELECT by_sql(i), by_return(i), (SELECT count(*) FROM by_set(i)) FROM generate_series(1, 2) i;
+SELECT * FROM by_assignment();
+CREATE FUNCTION missing(missing int) RETURNS bool LANGUAGE sql AS 'SELECT missing IS NULL';
+SELECT missing(NULL);
+SELECT ROW(a) IS DISTINCT FROM ROW(b) FROM (SELECT NULL::int) a LEFT JOIN (SELECT NULL::int) b ON false;
+CREATE FUNCTION replace_pallet() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    IF NEW.id < 0 THEN RETURN ROW(-NEW.id, 'negated'::text); END IF;
+    RETURN find_pallet(NEW.id);
+END $$;
+CREATE TRIGGER replace BEFORE INSERT ON pallet FOR EACH ROW EXECUTE FUNCTION replace_pallet();
+INSERT INTO pallet VALUES (1), (2), (-3) RETURNING *;
+
+-- The two built-in functions that otherwise return one value outside FROM.
+SELECT (information_schema._pg_expandarray(ARRAY['a', 'b'])).*;
+SELECT privilege_type FROM (SELECT (aclexplode(acldefault('n', 10))).*) grants ORDER BY 1;
+SELECT (p).grantor FROM pallet p ORDER BY 1;
