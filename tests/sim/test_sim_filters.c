@@ -32,8 +32,8 @@ struct table {
 };
 
 struct statement {
-    enum { UPDATE, DELETE, UPSERT, LOCK } kind;
-    const struct filter *filter; /* of UPDATE and DELETE, which start at `id` */
+    enum { UPDATE, DELETE, UPSERT, LOCK, SCAN } kind;
+    const struct filter *filter; /* of UPDATE, DELETE and SCAN, which start at `id` */
     int id, value;
     bool is_undone; /* by ROLLBACK TO */
     char sql[TEXT_BYTES], answer[TEXT_BYTES];
@@ -114,13 +114,19 @@ static int pick(struct world *world, size_t count) {
 
 static void generate_statement(struct world *world, bool in_block, struct statement *out) {
     static const struct statement kinds[] = {{.kind = UPDATE}, {.kind = UPDATE}, {.kind = DELETE},
-                                             {.kind = UPSERT}, {.kind = UPSERT}, {.kind = LOCK}};
+                                             {.kind = UPSERT}, {.kind = UPSERT}, {.kind = LOCK},
+                                             {.kind = SCAN}};
     *out = kinds[pick(world, ARRAY_LEN(kinds))];
     out->id = pick(world, ROWS);
     out->value = pick(world, VALUES);
     out->is_undone = in_block && pick(world, 4) == 0;
     if (out->kind == LOCK) {
         (void)snprintf(out->sql, TEXT_BYTES, "SELECT * FROM t WHERE id = %d FOR UPDATE", out->id);
+    } else if (out->kind == SCAN) {
+        static const struct filter all = {"true", "yyyyy"};
+        out->filter = &all;
+        out->id = 0;
+        (void)snprintf(out->sql, TEXT_BYTES, "SELECT * FROM t ORDER BY id");
     } else if (out->kind == UPSERT) {
         (void)snprintf(out->sql, TEXT_BYTES,
                        "INSERT INTO t VALUES (%d, %s, 0) ON CONFLICT (id) "

@@ -3,8 +3,10 @@
 
 #include <assert.h>
 
+#include "mvcc_commands.h"
 #include "rpc.h"
 #include "txn_internal.h"
+#include "txn_own.h"
 
 /* Of one filter. Each span is sent with a copy of the program. */
 enum { SPANS_MAX = 256, SENT_BYTES_MAX = 4 * TXN_FILTER_BYTES_MAX };
@@ -14,6 +16,7 @@ struct txn_filter {
     struct slice program;
     struct span *spans;
     size_t span_count;
+    bool has_written, has_queued; /* see txn_queue_rescan */
 };
 
 static struct txn_filter *filter_of(const struct txn *txn, unsigned flags) {
@@ -87,4 +90,43 @@ void txn_split_filters(const struct txn *txn, struct txn_parts *parts) {
             txn_parts_add_predicate(parts, &predicate);
         }
     }
+}
+
+/* ---- scanning a filter's span again ---------------------------------------------------------- */
+
+void txn_filter_note_write(struct txn *txn, struct slice key) {
+    if (txn->lock_log.filter_count == 0) return;
+    struct txn_filter *filter = &txn->lock_log.filters[txn->lock_log.filter_count - 1];
+    for (size_t i = 0; i < filter->span_count && !filter->has_written; i++)
+        filter->has_written = span_contains(&filter->spans[i], key);
+}
+
+/* The lock is on the successor of the span's start, because the start itself may be a row's key. */
+static enum status queue_at(struct txn *txn, struct slice start, struct error *error) {
+    struct slice key = mvcc_resume_key(&txn->arena, false, start);
+    TRY(txn_lock_key(txn, key, TXN_FOR_UPDATE, error));
+    struct txn *present = txn_begin_beside(txn);
+    struct buf ignored = BUF_INIT;
+    enum status status = txn_peek(present, key, &ignored, error);
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND)
+        status = txn_refresh(txn, present->read_timestamp, error);
+    buf_deinit(&ignored);
+    txn_free(present);
+    return status;
+}
+
+enum status txn_queue_rescan(struct txn *txn, unsigned flags, struct span scan,
+                             struct error *error) {
+    if ((flags & (TXN_LOOSE | TXN_FOR_UPDATE)) || flags >> TXN_FILTER_SHIFT) return STATUS_OK;
+    for (size_t f = 0; f < txn->lock_log.filter_count; f++) {
+        struct txn_filter *filter = &txn->lock_log.filters[f];
+        const struct span *first = filter->spans;
+        if (!filter->has_written || filter->has_queued || span_compare_start(&scan, first) > 0 ||
+            span_compare_end(&scan, first) < 0)
+            continue;
+        filter->has_queued = true;
+        TRY(txn_enter(txn, error));
+        TRY(txn_leave(txn, queue_at(txn, first->start, error)));
+    }
+    return STATUS_OK;
 }

@@ -8,7 +8,7 @@
  *  1. Every page that the scan has read is in the filter's spans, or else in the read set.
  *  2. Like the read set, a filter survives a rollback to a savepoint.
  *
- * Leaders understand filters from feature level 7 on (leader_filter.h). Nothing here suspends. */
+ * Leaders understand filters from feature level 7 on (leader_filter.h). */
 #ifndef CAIRN_TXN_FILTER_H
 #define CAIRN_TXN_FILTER_H
 
@@ -31,6 +31,11 @@ unsigned txn_add_filter(struct txn *txn, struct slice program);
 struct slice txn_filter_program(const struct txn *txn, unsigned flags);
 /* The filter's scans are validated by their whole spans after all. */
 void txn_drop_filter(struct txn *txn, unsigned flags);
+/* Before a scan. Of the transactions that change rows by a filter and then scan the same
+ * span, only one could commit. So they queue for a lock, and then move their snapshots. This only
+ * avoids conflicts; validation does not rely on it. Suspends, and fails like a locking read. */
+enum status txn_queue_rescan(struct txn *txn, unsigned flags, struct span scan,
+                             struct error *error) MUST_CHECK;
 
 /* ---- for the gateway ------------------------------------------------------------------------- */
 
@@ -40,5 +45,7 @@ struct txn_parts;
 bool txn_keep_filtered(struct txn *txn, unsigned flags, struct span page);
 bool txn_filters_meet(const struct txn *txn, struct slice prefix);
 void txn_split_filters(const struct txn *txn, struct txn_parts *parts);
+/* Notes that the statement that is ending has changed a stored row. */
+void txn_filter_note_write(struct txn *txn, struct slice key);
 
 #endif

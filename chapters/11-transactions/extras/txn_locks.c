@@ -154,6 +154,8 @@ enum status txn_release_tentative(struct txn *txn, struct txn_lock_mark mark, st
         if (entry.tentative && !write_set_find(&txn->writes, entry.span.start, UINT64_MAX)) {
             keys[count++] = rpc_bytes(arena_dup_slice(&txn->call_arena, entry.span.start));
             entry.validation = TXN_VALIDATE_NOTHING;
+        } else if (entry.tentative) {
+            txn_filter_note_write(txn, entry.span.start);
         }
         entry.tentative = false;
         if (entry.validation == TXN_VALIDATE_NOTHING)

@@ -85,18 +85,15 @@ static bool prefers_late_lock(const struct sql_source *source, const struct sql_
 
 /* Decides whether the target's scan is validated by its filter, instead of its whole span.
  *
- * A DELETE then locks only the matches, or a cleanup would deadlock with the table's other writers.
- * After a lost conflict it locks all rows, so that none can start to match. So does an UPDATE:
- * transactions that update a table and then scan it rely on waiting for each other. */
-static void choose_filter(struct sql_source *source, enum sql_plan_kind kind,
-                          const struct sql_plan *input) {
+ * It then locks only the matches, or a cleanup would deadlock with the table's other writers. After
+ * a lost conflict it locks all rows, so that none can start to match. */
+static void choose_filter(struct sql_source *source, const struct sql_plan *input) {
     if (!txn_may_filter(source->txn) || !sql_filter_is_repeatable(input) ||
         !feature_enabled(source->context->server->options.features, FEATURE_LEVEL_7))
         return;
     source->filtered = input;
     source->filter_flags = 0;
-    if (kind == SQL_PLAN_DELETE && !source->context->retried)
-        source->write_flags |= TXN_LOCK_MATCHES;
+    if (!source->context->retried) source->write_flags |= TXN_LOCK_MATCHES;
 }
 
 /* Gives the filter to the transaction before the first batch, and compares it before the others: a
@@ -130,7 +127,7 @@ static const struct sql_plan *reading_part(struct sql_run *run, const struct sql
     source->write_flags = txn_lock_flags(mode) | (all_match ? 0 : TXN_TENTATIVE);
     source->locks_late = plan->write.late_lock && prefers_late_lock(source, input);
     source->has_scanned |= has_arms(input); /* a row whose key has changed may meet another arm */
-    if (plan->kind != SQL_PLAN_INSERT) choose_filter(source, plan->kind, input);
+    if (plan->kind != SQL_PLAN_INSERT) choose_filter(source, input);
     if (!source->locks_late) return plan->left;
     struct sql_plan *lock = arena_dup(&run->arena, plan->write.late_lock, sizeof(*lock));
     lock->left = plan->left; /* pushdown may have replaced it */

@@ -141,12 +141,45 @@ SQL_TEST("1", 0, a_delete_waits_only_for_matches_and_then_sees_their_newest_vers
     client_close(&other);
 }
 
-SQL_TEST("1", 0, updates_in_blocks_wait_for_each_other_so_that_a_later_scan_holds) {
+SQL_TEST("1", 0, an_update_waits_only_for_matches) {
     struct client other;
     client_open(&other, client->fixture);
     create_tables(client, TABLE);
-    succeed(client, "BEGIN; UPDATE t SET v = 0 WHERE v = 1; SELECT sum(v) FROM t");
-    assert_fails("55P03", &other, "BEGIN; SET lock_timeout = 1; UPDATE t SET v = 0 WHERE v = 2");
+    succeed(client, "BEGIN; UPDATE t SET at = NULL WHERE id = 1");
+    succeed(&other, "SET lock_timeout = 1; BEGIN; UPDATE t SET v = 0 WHERE v = 2; COMMIT");
+    assert_fails("55P03", &other, "BEGIN; UPDATE t SET v = 0 WHERE v = 1");
     assert_answer("COMMIT\n", client, "COMMIT");
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, scans_after_filtered_writes_wait_for_each_other_and_both_commit) {
+    static const char *const tables[] = {TABLE, TABLE " WITH (hash_shards = 4)",
+                                         TABLE "; CREATE INDEX ON t (at)"};
+    static const char scan[] = "SELECT count(*) FROM t WHERE at = '2000-01-01'";
+    struct client other;
+    client_open(&other, client->fixture);
+    succeed(&other, "SET lock_timeout = 1");
+    for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
+        create_tables(client, tables[t]);
+        succeed(client, "BEGIN; UPDATE t SET at = NULL WHERE v = 50");
+        assert_answer_has("1099", client, scan);
+        succeed(&other, "BEGIN;" CLEANUP);
+        assert_fails("55P03", &other, scan);
+        succeed(&other, "ROLLBACK; BEGIN;" CLEANUP);
+        succeed(client, "COMMIT");
+        assert_answer_has("1089", &other, scan);
+        succeed(&other, "COMMIT");
+    }
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, other_scans_do_not_wait) {
+    struct client other;
+    client_open(&other, client->fixture);
+    create_tables(client, TABLE);
+    succeed(client, "BEGIN;" CLEANUP "; SELECT sum(v) FROM t");
+    succeed(&other, "SET lock_timeout = 1; BEGIN;" HARMLESS);
+    succeed(&other, "DELETE FROM t WHERE v = 9999; SELECT sum(v) FROM t"); /* only its own row */
+    succeed(&other, "DELETE FROM t WHERE v = 50; TABLE log; SELECT sum(v) FROM t WHERE id > 20");
     client_close(&other);
 }
