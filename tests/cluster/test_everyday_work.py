@@ -39,6 +39,16 @@ def parts_of_documents_and_arrays_need_no_memory_for_the_rest():
 
 
 @test
+def escapes_in_json_need_no_tree_unless_they_may_be_invalid():
+    setup = r"""CREATE TABLE t AS SELECT ('["\n\u00e9\\ud"' || repeat(',0', 80000) || ']')::json j"""
+    with one_node(setup) as (_, sql):
+        sql.query("SET statement_memory = '4MB'")
+        equal("\né\\ud", sql.query("SELECT j ->> 0 FROM t").value)
+        for escape, sqlstate in {r"\u0000": "22P05", r"\\\ud800": "22P02", r"\n\uDC00": "22P02"}.items():
+            fails(sqlstate, lambda: sql.query("SELECT $1::json -> 0", f'[1, "{escape}"]'))
+
+
+@test
 def adding_a_constraint_does_not_read_other_tables():
     with one_node("".join(f"CREATE TABLE t{i} AS SELECT 1 AS a, 1 AS b;" for i in range(20))) as (node, sql):
         for action in ("ADD PRIMARY KEY (a)", "ADD UNIQUE (b)", "ADD FOREIGN KEY (b) REFERENCES t0",

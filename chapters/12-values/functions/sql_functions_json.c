@@ -4,13 +4,27 @@
 #include "sql_json_internal.h"
 #include "sql_registry.h"
 
+/* Is there a \u0000, or an escape that may be half of a surrogate pair? */
+static bool may_have_invalid_escape(struct pace *pace, struct slice text) {
+    enum { ESCAPE_BYTES = 6 };
+    while (text.len >= ESCAPE_BYTES && pace_step(pace, ESCAPE_BYTES)) {
+        const uint8_t *at = memchr(text.data, '\\', text.len - ESCAPE_BYTES + 1);
+        if (at == NULL) break;
+        if (at[1] == 'u' && (at[2] == 'd' || at[2] == 'D' || memcmp(at + 2, "0000", 4) == 0))
+            return true;
+        text = slice_from(text, (size_t)(at - text.data) + 2);
+    }
+    return false;
+}
+
 /* The text, ready for a scan. Type json admits escapes that stand for no text, such as \u0000.
  * They are an error wherever they are, as in PostgreSQL. */
 static enum status text_of(struct arena *arena, const struct sql_datum *value, struct slice *out,
                            struct sql_error *error) {
     struct json *ignored;
     *out = json_trim(value->text);
-    if (value->type == SQL_JSONB || !memchr(out->data, '\\', out->len)) return STATUS_OK;
+    if (value->type == SQL_JSONB || !may_have_invalid_escape(arena_pace(arena), *out))
+        return STATUS_OK;
     return json_parse(arena, *out, &ignored, error);
 }
 
