@@ -32,6 +32,7 @@ def parts_of_documents_and_arrays_need_no_memory_for_the_rest():
                           "doc @> '{\"b\": {\"c\": 7.0}}'", "'{\"b\": {}}' <@ doc", "jsonb_typeof(doc) = 'object'",
                           "jsonb_array_length(doc->'a') = 80000", "jsonb_extract_path_text(doc, 'b', 'c') = '7'",
                           "(a || 11)[80001] = 11", "(11 || a)[80000] = 9", "cardinality(a || a) = 160000",
+                          "NOT doc @> jsonb_object('{b,c,d,e,f,g,h}', '{1,2,3,4,5,6,7}')",
                           "(array_append(n, 1.5))[80001] = 1.5"):
             equal("t", sql.query(f"SELECT {condition} FROM t").value, condition)
         fails("53200", lambda: sql.query("DO $$ DECLARE n numeric[]; BEGIN "

@@ -160,26 +160,30 @@ static enum status contains(struct arena *arena, const struct json *a, const str
     return STATUS_OK;
 }
 
-/* Parses only the members of `a` that `b` names. Each costs a scan, so they must be few. An array
- * contains a scalar, too, but only at the top. */
+/* Parses only the members of `a` that `b` names. Both have their names in canonical order, so each
+ * level of nesting costs one scan. An array contains a scalar, too, but only at the top. */
 static enum status text_contains(struct arena *arena, struct slice a, const struct json *b,
                                  uint32_t depth, bool *out, struct sql_error *error) {
     enum { SCANS_MAX = 6 };
-    if (b->kind != JSON_OBJECT || depth + b->count > SCANS_MAX) {
+    if (b->kind != JSON_OBJECT || depth == SCANS_MAX) {
         struct json *whole;
         TRY(json_parse(arena, a, &whole, error));
         if (depth == 0 && whole->kind == JSON_ARRAY && b->kind < JSON_ARRAY)
             return has_element(arena, whole, b, depth, out, error);
         return contains(arena, whole, b, depth, out, error);
     }
-    *out = json_kind_of(a) == JSON_OBJECT;
-    for (const struct json *at = b->first; at != NULL && *out; at = at->next) {
-        struct slice member;
-        TRY(json_scan_member(arena, a, at->name, true, &member, error));
-        *out = member.len > 0;
-        if (*out) TRY(text_contains(arena, member, at, depth + 1, out, error));
+    struct json_scan scan = json_scan_of(arena_pace(arena), a);
+    const struct json *wanted = b->first;
+    *out = scan.is_object;
+    while (*out && wanted != NULL && json_scan_next(&scan)) {
+        struct slice name;
+        TRY(json_scan_string(arena, scan.name, &name, error));
+        if (!slice_equal(name, wanted->name)) continue;
+        TRY(text_contains(arena, scan.value, wanted, depth + 1, out, error));
+        wanted = wanted->next;
     }
-    return STATUS_OK;
+    if (wanted != NULL) *out = false;
+    return sql_arena_check(arena, error);
 }
 
 static enum status test_contains(struct sql_eval_context *context, const struct sql_datum *a,
