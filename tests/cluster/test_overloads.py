@@ -78,6 +78,34 @@ def only_a_trusted_owner_adds_a_better_match():
 
 
 @test
+def no_role_captures_a_qualified_call_of_an_extension_in_the_function_of_another():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        call = "public.similarity('a', 'a')"
+        session.run(f"""CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest;
+            CREATE FUNCTION static() RETURNS real SECURITY DEFINER SET search_path = ''
+                LANGUAGE sql AS $$SELECT {call}$$;
+            CREATE FUNCTION dynamic(OUT r real) LANGUAGE plpgsql AS $f$BEGIN EXECUTE $$SELECT {call}$$ INTO r; END$f$;
+            CREATE FUNCTION token() RETURNS uuid LANGUAGE sql AS 'SELECT public.uuid_generate_v4()';
+            SET ROLE guest; CREATE FUNCTION similarity(text, text) RETURNS real RETURN 7;
+            CREATE FUNCTION uuid_generate_v4() RETURNS uuid RETURN NULL::uuid;
+            CREATE FUNCTION own() RETURNS real LANGUAGE sql AS $$SELECT {call}$$;
+            RESET ROLE; CREATE FUNCTION restored() RETURNS real RETURN {call}""")
+        for role in "guest", "NONE":
+            session.run(f"SET ROLE {role}")
+            equal([("1", "1", "f")], session.query("SELECT static(), dynamic(), token() IS NULL").rows)
+            equal([("7", "7", "7")], session.query(f"SELECT own(), restored(), {call}").rows)
+
+
+@test
+def the_order_of_creation_does_not_decide_between_two_owners_in_a_schema():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE ROLE team; CREATE ROLE member IN ROLE team; GRANT CREATE ON SCHEMA public TO team;
+            SET ROLE team; CREATE FUNCTION f(bigint) RETURNS text RETURN 'wide';
+            SET ROLE member; CREATE FUNCTION f(int) RETURNS text RETURN 'narrow'; RESET ROLE""")
+        equal([("narrow", "wide")], session.query("SELECT f(1), f(1::bigint)").rows)
+
+
+@test
 def on_conflict_finds_an_index_that_is_older_than_an_overload():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
         session.run("""CREATE FUNCTION folded(s varchar) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(s)';

@@ -127,6 +127,14 @@ SCALAR(is_function_visible) {
     return STATUS_OK;
 }
 
+/* The text of a regprocedure. The second argument of the question asks for the argument types. */
+SCALAR(show_signature) {
+    struct sql_datum question[] = {args[0], sql_datum_bool(true)};
+    TRY(sql_object_ask(context->objects, SQL_ASK_NAME, question, 2, context->arena, out, error));
+    if (!out->is_null) return STATUS_OK;
+    return sql_cast_datum(context, args, SQL_TYPED(SQL_TEXT), SQL_CAST_EXPLICIT, out, error);
+}
+
 /* Only tables are updatable. As in PostgreSQL, any positive column number will do. */
 SCALAR(is_column_updatable) {
     TRY(sql_object_ask(context->objects, SQL_ASK_IS_TABLE, args, 1, context->arena, out, error));
@@ -275,6 +283,8 @@ static const struct sql_function functions[] = {
      .level = 1},
     {"to_regprocedure", SQL_REGPROC, ARGS(SQL_TEXT), .volatility = SQL_STABLE, .scalar = to_object,
      .level = 1},
+    LEVEL_7_ROW("SIGNATURE", SQL_TEXT, (SQL_REGPROC), .scalar = show_signature,
+                .volatility = SQL_STABLE),
     {"format_type",
      SQL_TEXT,
      2,

@@ -261,7 +261,6 @@ static enum status bind_operator(struct binder *binder, const struct ast_expr *e
                                  struct sql_expr **args, struct sql_expr **out) {
     struct sql_build *build = binder->build;
     struct sql_error *error = binder->error;
-    uint32_t count = (uint32_t)expr->args.count;
     switch (expr->kind) {
     case AST_UNARY:
         return sql_build_operator(build, slice_of_string(expr->op), NULL, args[0], expr->position,
@@ -270,12 +269,15 @@ static enum status bind_operator(struct binder *binder, const struct ast_expr *e
         for (int i = 0; i < 2 && (strcmp(expr->op, "=") == 0 || strcmp(expr->op, "<>") == 0); i++)
             if (sql_type_info(args[1 - i]->type)->category == 'N')
                 TRY(bind_as_regtype(binder, expr->args.items[i], &args[i]));
+        for (int i = 0; i < 2 && strcmp(expr->op, "||") == 0; i++)
+            if (!sql_type_is_array(args[1 - i]->type))
+                TRY(sql_show_signature(build, expr->args.items[i], &args[i], error));
         return sql_build_operator(build, slice_of_string(expr->op), args[0], args[1],
                                   expr->position, out, error);
     case AST_AND:
-        return sql_build_and(build, args, count, expr->position, out, error);
+        return sql_build_and(build, args, (uint32_t)expr->args.count, expr->position, out, error);
     case AST_OR:
-        return sql_build_or(build, args, count, expr->position, out, error);
+        return sql_build_or(build, args, (uint32_t)expr->args.count, expr->position, out, error);
     case AST_QUANTIFIED:
         return sql_build_quantified(build, slice_of_string(expr->op), args[0], args[1],
                                     expr->negated, expr->position, out, error);
@@ -477,6 +479,7 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
         TRY(bind_array(binder, expr->args.items[0], element, &arg));
     } else if (type.type == SQL_TEXT || type.type == SQL_VARCHAR) {
         TRY(bind_or_print(binder, expr->args.items[0], &arg, &(bool){false}));
+        TRY(sql_show_signature(binder->build, expr->args.items[0], &arg, binder->error));
     } else {
         TRY(bind_expr(binder, expr->args.items[0], &arg));
     }

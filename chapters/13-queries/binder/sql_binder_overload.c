@@ -173,9 +173,24 @@ static void add_built_ins(struct resolution *r, const struct sql_candidates *bui
 
 static uint32_t owner_of(const struct candidate *stored) { return stored->descriptor->acl.owner; }
 
+/* Without a stored function, public.digest(...) means that of the extension. A quoted body is bound
+ * again and again, so such a call needs the guard in spite of its schema. */
+static bool is_extension_call_in_body(const struct resolution *r) {
+    const struct sql_build *build = r->binder->build;
+    struct sql_candidates built_ins = {.count = 0};
+    if (!r->is_level_7 || !r->call->schema || strcmp(r->call->schema, "public") != 0 ||
+        !sql_is_among(r->name, UUID_FUNCTIONS EXTENSION_FUNCTIONS))
+        return false;
+    if (r->call->of_procedure || has_names(r->call) || build->expansions ||
+        bind_is_pinned(r->binder) || !r->ops->is_in_function(build))
+        return false;
+    sql_collect_functions(sql_function_tables, r->name, r->types, r->arg_count, &built_ins);
+    return built_ins.count > 0;
+}
+
 /* The incumbent is the built-in function if that decides the call. Otherwise it is the first fit on
  * the path, with trusted owners first within a schema. Its rivals need its owner or a trusted
- * one. */
+ * one. An untrusted incumbent has no precedence within its schema, so slots do not decide. */
 static enum status guard(struct resolution *r) {
     struct candidate incumbent = {0};
     size_t kept = 0;
@@ -186,7 +201,8 @@ static enum status guard(struct resolution *r) {
     }
     for (struct candidate *at = r->candidates; at < r->candidates + r->count; at++) {
         bool shares_owner = incumbent.descriptor && owner_of(at) == owner_of(&incumbent);
-        if (at->trust == SQL_TRUSTED || (at->trust == SQL_UNTRUSTED && shares_owner))
+        bool is_peer = incumbent.trust == SQL_UNTRUSTED && at->position == incumbent.position;
+        if (at->trust == SQL_TRUSTED || (at->trust == SQL_UNTRUSTED && (shares_owner || is_peer)))
             r->candidates[kept++] = *at;
     }
     r->count = kept;
@@ -257,7 +273,10 @@ static enum status resolve(struct resolution *r, bool prefers_built_ins, struct 
     r->is_level_7 = has_level(r->binder, FEATURE_LEVEL_7);
     TRY(collect_stored(r, r->built_in_decides ? SQL_SEARCH_CACHED : SQL_SEARCH_EXPECTED, &found));
     if (r->count == 0 && !r->built_in_decides) TRY(collect_stored(r, SQL_SEARCH_FRESH, &found));
-    if (!r->call->schema && r->count > (r->built_in_decides ? 0 : 1)) TRY(guard(r));
+    bool means_extension = is_extension_call_in_body(r);
+    r->built_in_decides |= means_extension;
+    if ((!r->call->schema || means_extension) && r->count > (r->built_in_decides ? 0 : 1))
+        TRY(guard(r));
     if (!r->is_level_7 && r->count > 0) r->count = r->candidates[0].function.parameters ? 1 : 0;
     if (r->count == 0) return STATUS_OK;
     if (built_in || r->is_level_7) add_built_ins(r, &built_ins, &found);
@@ -327,6 +346,9 @@ static enum status build_built_in(struct binder *binder, const struct ast_expr *
         return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "calling %s with named arguments is not supported", name);
     if (has_names(call)) return bind_refuse_call(binder, call, args, CALL_UNDEFINED);
+    for (size_t i = 0; i < call->args.count; i++)
+        if (args[i]->type == SQL_REGPROC && sql_is_among(written, " concat concat_ws format "))
+            TRY(sql_show_signature(binder->build, call->args.items[i], &args[i], binder->error));
     return sql_build_function(binder->build, slice_of_string(name), args,
                               (uint32_t)call->args.count, options, call->position, out,
                               binder->error);

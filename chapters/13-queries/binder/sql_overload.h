@@ -53,6 +53,8 @@ struct sql_overload_ops {
      * otherwise the current role. */
     enum status (*trust)(struct sql_build *build, const struct sql_table *function,
                          enum sql_trust *out, struct sql_error *error);
+    /* Is the statement part of a function's body, or run by its EXECUTE? */
+    bool (*is_in_function)(const struct sql_build *build);
     /* Might this self-contained function call a stored one, in this session? */
     bool (*are_called_by)(struct sql_build *build, const RoutineDescriptor *routine);
     /* The function that "f(integer)" or "f" names in a schema change. 42725, 42809, 42883. */
@@ -60,6 +62,11 @@ struct sql_overload_ops {
                         enum ast_routine_class class, const struct sql_table **out,
                         struct sql_error *error);
 };
+
+/* regprocedure is an alias of regproc, which is shown without argument types. For a value that is
+ * about to become text: if it is written as a regprocedure, this converts it to "f(integer)". */
+enum status sql_show_signature(struct sql_build *build, const struct ast_expr *written,
+                               struct sql_expr **value, struct sql_error *error) MUST_CHECK;
 
 /* ---- pinned texts ---------------------------------------------------------------------------- */
 

@@ -431,8 +431,27 @@ static enum status find_oid(struct sql_context *context, struct slice written, s
     return status;
 }
 
+/* "f(integer,text)", with the schema unless this text finds the function without it. */
+static const char *signature_of(struct sql_system *system, const RoutineDescriptor *routine) {
+    struct arena *arena = &system->arena;
+    struct sql_datum found = {.type = SQL_REGPROC};
+    struct sql_error ignored = {0};
+    struct buf out = BUF_INIT;
+    buf_printf(&out, "%s(", sql_quote_name(arena, routine->name));
+    for (size_t i = 0; i < routine->n_args; i++)
+        buf_printf(&out, "%s%s", i > 0 ? "," : "",
+                   type_name(system, sql_argument_oid(routine->args[i])));
+    buf_append_byte(&out, ')');
+    const char *bare = take_text(system, &out);
+    enum status status = find_oid(system->context, slice_of_string(bare), arena, &found, &ignored);
+    if (status == STATUS_OK && found.integer == sql_table_oid(routine->id)) return bare;
+    return arena_printf(arena, "%s.%s", sql_quote_name(arena, routine->schema), bare);
+}
+
 static const char *about_function(struct sql_system *system, enum sql_question question,
-                                  const struct sql_table *descriptor) {
+                                  const struct sql_table *descriptor, bool with_types) {
+    if (question == SQL_ASK_NAME && with_types)
+        return signature_of(system, descriptor->routines[0]);
     if (question == SQL_ASK_NAME)
         return visible_name(system, descriptor->schema, sql_object_name(descriptor));
     const RoutineDescriptor *routine = shown_routine(system, descriptor);
@@ -449,17 +468,17 @@ static const char *about_function(struct sql_system *system, enum sql_question q
     }
 }
 
-/* NULL if the OID is of no function or trigger. */
+/* NULL if the OID is of no function or trigger. `option` is the question's second argument. */
 static const char *about(struct sql_system *system, enum sql_question question, uint32_t oid,
-                         bool pretty) {
+                         bool option) {
     for (size_t i = 0; question != SQL_ASK_TRIGGER && i < system->function_count; i++)
         if (sql_table_oid(system->functions[i]->id) == oid)
-            return about_function(system, question, system->functions[i]);
+            return about_function(system, question, system->functions[i], option);
     const struct system_relation *relation = system_find_relation(system, oid & ~UINT32_C(255));
     if (question != SQL_ASK_TRIGGER || !relation) return NULL;
     uint32_t place = oid - trigger_oid(relation->table, 0);
     if (place >= relation->table->trigger_count) return NULL;
-    return trigger_definition(system, relation->table, relation->table->triggers[place], pretty);
+    return trigger_definition(system, relation->table, relation->table->triggers[place], option);
 }
 
 enum status routine_answer(struct sql_context *context, enum sql_question question,
@@ -483,8 +502,8 @@ enum status routine_answer(struct sql_context *context, enum sql_question questi
             return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE,
                                  "\"%s\" is an aggregate function", routine->name);
     }
-    bool pretty = arg_count > 1 && args[1].type == SQL_BOOL && !args[1].is_null && args[1].boolean;
-    const char *answer = about(system, question, (uint32_t)args[0].integer, pretty);
+    bool option = arg_count > 1 && args[1].type == SQL_BOOL && !args[1].is_null && args[1].boolean;
+    const char *answer = about(system, question, (uint32_t)args[0].integer, option);
     TRY(system_check_calls(system, error));
     if (!answer) return STATUS_NOT_FOUND;
     out->text = arena_dup_slice(arena, slice_of_string(answer));

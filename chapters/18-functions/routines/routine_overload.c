@@ -106,13 +106,21 @@ static enum status list(const struct sql_build *build, const char *schema, const
 
 /* ---- trust ----------------------------------------------------------------------------------- */
 
-/* The role that wrote the call: the owner of the function around it, also around its EXECUTE. */
+/* The ID of the function around the call, also around its EXECUTE, or 0. */
+static uint64_t caller_of(const struct sql_build *build) {
+    struct sql_context *context = sql_session_context(build->objects->context);
+    const RoutineDescriptor *caller = build->variables ? build->variables->routine : NULL;
+    if (caller && caller->id != 0) return caller->id;
+    return is_level_7(context) ? routine_session_of(context)->running : 0;
+}
+
+static bool is_in_function(const struct sql_build *build) { return caller_of(build) != 0; }
+
+/* The role that wrote the call: the owner of the function around it, or else the current role. */
 static enum status find_author(struct sql_context *context, const struct sql_build *build,
                                uint32_t *out, struct sql_error *error) {
-    const RoutineDescriptor *caller = build->variables ? build->variables->routine : NULL;
     const struct sql_table *descriptor;
-    uint64_t id = caller ? caller->id : 0;
-    if (id == 0 && is_level_7(context)) id = routine_session_of(context)->running;
+    uint64_t id = caller_of(build);
     *out = context->identity.role;
     if (id == 0) return STATUS_OK;
     enum status status =
@@ -180,5 +188,6 @@ static enum status find(const struct sql_build *build, const char *text,
 const struct sql_overload_ops routine_overloads = {.is_catalog_first = is_catalog_first,
                                                    .list = list,
                                                    .trust = trust,
+                                                   .is_in_function = is_in_function,
                                                    .are_called_by = are_called_by,
                                                    .find = find};

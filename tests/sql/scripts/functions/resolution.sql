@@ -110,3 +110,19 @@ CREATE INDEX words_own ON words (lower(s), own.lower(s::text));
 SELECT indexdef FROM pg_indexes WHERE tablename = 'words' ORDER BY 1;
 SET search_path = own, pg_catalog;
 SELECT indexdef FROM pg_indexes WHERE tablename = 'words' ORDER BY 1;
+-- As text, a regprocedure names one overload.
+CREATE SCHEMA front;
+CREATE SCHEMA back;
+SET search_path = front, back;
+CREATE FUNCTION front.stale(int) RETURNS text RETURN 'front';
+CREATE FUNCTION back.stale(int) RETURNS text RETURN 'back';
+CREATE FUNCTION back.stale() RETURNS text RETURN 'none';
+CREATE FUNCTION back.stale(a varchar(3), OUT b int, c float8[] DEFAULT NULL) LANGUAGE sql AS 'SELECT 1';
+SELECT oid::regprocedure::text, format('%s', oid::regprocedure), oid::regprocedure || ';' FROM pg_proc WHERE proname = 'stale' ORDER BY 1;
+SELECT NULL::regprocedure::text IS NULL, 0::regprocedure::text, 4000000000::oid::regprocedure::text, to_regprocedure('stale(int)')::text;
+DO $$DECLARE r record; BEGIN FOR r IN SELECT oid FROM pg_proc WHERE pronamespace = 'back'::regnamespace
+  LOOP EXECUTE 'DROP FUNCTION ' || r.oid::regprocedure; END LOOP; END$$;
+SELECT stale(1), count(*) FROM pg_proc WHERE proname = 'stale';
+DROP FUNCTION stale;
+DROP SCHEMA front, back;
+RESET search_path;
