@@ -86,3 +86,11 @@ def an_aggregate_follows_a_function_that_another_node_replaces():
         for arguments, more in ("*", ""), ("int, int", ""), ("int[]", ""), ("int", ", COMBINEFUNC = plus"):
             statement = f"CREATE AGGREGATE g({arguments}) (SFUNC = plus, STYPE = int{more})"
             equal("0A000", error_of(admin.run, statement).sqlstate, statement)
+
+
+@test
+def the_where_clause_of_copy_refuses_a_whole_row():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA)
+        for condition in "t IS NULL", "t::text <> ''", "to_jsonb(t) ? 'a'", "(SELECT to_jsonb(t)) ? 'a'":
+            equal("0A000", error_of(sql.run, f"COPY t FROM STDIN WHERE {condition}").sqlstate, condition)

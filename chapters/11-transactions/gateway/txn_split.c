@@ -126,12 +126,8 @@ void txn_parts_add_predicate(struct txn_parts *parts, const Cairn__TxnPredicate 
 
 /* ---- fences --------------------------------------------------------------------------------- */
 
-static bool begins_with(struct slice key, struct slice prefix) {
-    return key.len >= prefix.len && memcmp(key.data, prefix.data, prefix.len) == 0;
-}
-
 bool txn_span_meets(struct slice start, struct slice end, bool point, struct slice prefix) {
-    if (begins_with(start, prefix)) return true;
+    if (slice_has_prefix(start, prefix)) return true;
     return !point && slice_compare(start, prefix) < 0 &&
            (end.len == 0 || slice_compare(end, prefix) > 0);
 }
@@ -168,7 +164,7 @@ static bool writes_under(const struct txn_part *part, struct slice prefix) {
         else
             high = middle;
     }
-    return low < part->n_writes && begins_with(rpc_slice(part->writes[low]->key), prefix);
+    return low < part->n_writes && slice_has_prefix(rpc_slice(part->writes[low]->key), prefix);
 }
 
 static bool raises(const struct txn_part *part, struct slice prefix) {

@@ -92,8 +92,12 @@ static enum status bind_table_in(struct binder *binder, const struct ast_copy *c
     select->visible_count = select->output_count;
     bind_effects_of_write(binder, table, SQL_ON_INSERT);
     if (copy->where == NULL) return STATUS_OK;
-    return bind_condition(binder, copy->where, "WHERE", "COPY FROM WHERE conditions",
-                          &select->from.conjuncts, &select->from.conjunct_count);
+    TRY(bind_condition(binder, copy->where, "WHERE", "COPY FROM WHERE conditions",
+                       &select->from.conjuncts, &select->from.conjunct_count));
+    if (!select->relations[0].marked) return STATUS_OK;
+    /* The received columns may be only a part of the table's row. */
+    return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "a whole row in the WHERE clause of COPY is not supported");
 }
 
 enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
