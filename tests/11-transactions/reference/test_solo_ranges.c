@@ -44,6 +44,7 @@ static void close_node(struct world *world) {
     sim_run(world->sim, NS_PER_S); /* the lanes settle */
     txn_manager_free(world->txns);
     solo_ranges_close(&world->node);
+    buf_deinit(&world->gateway.lines);
 }
 
 static void run_body(void *arg) {
