@@ -37,12 +37,6 @@ def core_files(chapter: str, additions: list[str]) -> dict[str, int]:
     return core
 
 
-def line_count(paths: list[str]) -> str:
-    """Rounded, so that a small edit of a source does not outdate the page."""
-    lines = sum(read(path).count("\n") for path in paths)
-    return f"{max(100, round(lines, -2)):,}"
-
-
 def lesson_lines(root: str, core: dict[str, int]) -> list[str]:
     lines = []
     for lesson in sorted(set(core.values())):
@@ -70,5 +64,5 @@ def block(chapter: str, arguments: str) -> list[str]:
         lines += ["", "Not taught:", "", *others]
     return ["**These files contain the solutions.** The lessons quote what you need, so read a lesson's files after "
             "you have solved it.", "",
-            f'<details markdown="1"><summary>The files in order, about {line_count(list(core))} lines</summary>',
+            '<details markdown="1"><summary>The files in order</summary>',
             "", *lines, "", "</details>"]
