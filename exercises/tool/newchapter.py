@@ -380,7 +380,7 @@ def create(number, name):
     for step, title, function in ((1, "Taking in", "add"), (2, "Giving out", "take")):
         files[f"chapters/{number}-{name}/{step}-{title.lower().replace(' ', '-')}.md"] = \
             LESSON.format(step=step, title=title, function=f"{name}_{function}", **words)
-    files[f"diagrams/{name}.dot"] = DIAGRAM.format()
+    files[f"diagrams/sources/{name}.dot"] = DIAGRAM.format()
     for path, text in sorted(files.items()):
         write(path, text)
         print(f"  {path}")

@@ -10,7 +10,7 @@ import re
 import sys
 import textwrap
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 sys.path.insert(0, os.path.join(ROOT, "exercises", "tool"))
 sys.dont_write_bytecode = True
 os.chdir(ROOT)
@@ -86,7 +86,7 @@ def main():
     names = "".join(f'<TD BORDER="0" WIDTH="21">{label_of(layer)}</TD>' for layer in pile[:-1])
     rows = [row(layer, edges, pile) for layer in reversed(pile)]
     rows.append(f'<TR><TD BORDER="0" ALIGN="RIGHT">includes headers of</TD>{names}</TR>')
-    print("// Drawn by diagrams/gen_layers.py from the #include lines of the sources; do not edit.")
+    print("// Drawn by diagrams/tool/gen_layers.py from the #include lines of the sources; do not edit.")
     print('digraph "The layers of Cairn" {')
     print('    pile [shape=plain, style="", label=<<TABLE BORDER="0" CELLBORDER="1" CELLSPACING="1" CELLPADDING="2" COLOR="slategray">')
     print("        " + "\n        ".join(rows))

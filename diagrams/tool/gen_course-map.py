@@ -4,7 +4,7 @@ import importlib
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "exercises" / "tool"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "exercises" / "tool"))
 course = importlib.import_module("course_map")
 
 ROUTE_WIDTH, OPTIONAL_WIDTH, GAP = 180, 110, 22
@@ -31,7 +31,7 @@ def rows() -> list[tuple[list[str], list[str]]]:
 
 
 def main() -> None:
-    print('// Drawn by diagrams/gen_course-map.py; do not edit.\ndigraph "The map of the course" {\n'
+    print('// Drawn by diagrams/tool/gen_course-map.py; do not edit.\ndigraph "The map of the course" {\n'
           '    layout=neato; inputscale=72; splines=line; pad=0.05; node [margin=0]')
     top = 0
     for number, (required, optional) in enumerate(rows()):

@@ -9,7 +9,7 @@ import os
 import re
 import sys
 
-WAL = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "chapters", "01-wal", "src")
+WAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chapters", "01-wal", "src")
 
 
 def read(name):
@@ -86,7 +86,7 @@ def main():
     size = constants()
     header, data = size["WAL_SEGMENT_HEADER_BYTES"], size["WAL_SEGMENT_DATA_OFFSET"]
     batch, record = size["WAL_BATCH_HEADER_BYTES"], size["WAL_RECORD_HEADER_BYTES"]
-    print("// Drawn by diagrams/gen_wal-format.py from wal_format.h, wal_format.c and wal.h; do not edit.")
+    print("// Drawn by diagrams/tool/gen_wal-format.py from wal_format.h, wal_format.c and wal.h; do not edit.")
     print('digraph "A segment of the log, byte by byte" {\n    ranksep=0.25')
     table("segment", f"<B>segment</B>: a file, {size['WAL_SEGMENT_BYTES_DEFAULT'] // 1024**2} MiB by default", [
         cell("header", f"{header} B", "lightblue", "header"), cell("zeros", f"up to {data}", "lightgray"),

@@ -44,9 +44,9 @@ def panel(rows, bottom, title, ticks, unit, series):
 
 
 def main():
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "placement.tsv"), encoding="utf-8") as file:
+    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../sources/placement.tsv"), encoding="utf-8") as file:
         rows = list(csv.DictReader(file, delimiter="\t"))
-    print("// Drawn by diagrams/gen_placement.py from placement.tsv; do not edit.")
+    print("// Drawn by diagrams/tool/gen_placement.py from placement.tsv; do not edit.")
     print('graph "The allocator on thirty nodes: after each event its steps come to an end" {')
     print("    layout=nop2")
     for i, row in enumerate(rows):

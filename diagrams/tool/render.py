@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Renders the course's diagrams: diagrams/NAME.dot or NAME.seq becomes diagrams/NAME.svg. `make diagrams` calls it.
+"""Renders the course's diagrams: diagrams/sources/NAME.dot or NAME.seq becomes diagrams/NAME.svg. `make diagrams` calls it.
 
     make diagrams                  those whose source has changed; generated sources are written first
     make diagrams ONLY=wal-batch   this one, changed or not
 
 To add a diagram:
-  1. Write diagrams/my-idea.dot in plain Graphviz. Leave fonts, sizes, line widths and arrow heads
+  1. Write diagrams/sources/my-idea.dot in plain Graphviz. Leave fonts, sizes, line widths and arrow heads
      out: the defaults below are everybody's. Layout (rankdir, rank=same, clusters) is yours.
 
          digraph "A write, from the prompt to the disk" {
@@ -25,7 +25,7 @@ never carry it: write the word, or use style=dashed, too. Code and bytes are set
 fontname="DejaVu Sans Mono". A picture wider than WIDTH_MAX would be shrunk on the page, and is refused.
 One for the walkthrough must be legible on a phone: about 400 pixels wide, with text of 10 points.
 
-A diagram that is drawn from the source or from a run has a program beside it, gen_NAME.py, which
+A diagram that is drawn from the source or from a run has a program in this folder, gen_NAME.py, which
 prints NAME.dot. Both NAME.dot and NAME.svg are committed; tests/diagrams/run draws them again.
 The pictures stack-NN.svg have no source file: stack.py makes them from the map of the course.
 
@@ -43,6 +43,8 @@ import sequence
 import stack
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+PICTURES = os.path.dirname(HERE)
+SOURCES = os.path.join(PICTURES, "sources")
 WIDTH_MAX = 960  # CSS pixels
 LABEL_SHIFT = 4  # points
 
@@ -164,21 +166,21 @@ def read(path):
 
 
 def names():
-    files = [name[:-4] for name in os.listdir(HERE) if name.endswith((".dot", ".seq"))]
+    files = [name[:-4] for name in os.listdir(SOURCES) if name.endswith((".dot", ".seq"))]
     return sorted([*files, *stack.PICTURES])
 
 
 def source_file(name):
     if name in stack.PICTURES:
         return "stack.py"
-    return name + (".seq" if os.path.exists(os.path.join(HERE, name + ".seq")) else ".dot")
+    return name + (".seq" if os.path.exists(os.path.join(SOURCES, name + ".seq")) else ".dot")
 
 
 def source_of(name):
     """The diagram's Graphviz source."""
     if name in stack.PICTURES:
         return stack.to_dot(stack.PICTURES[name])
-    text = read(os.path.join(HERE, source_file(name)))
+    text = read(os.path.join(SOURCES, source_file(name)))
     try:
         return sequence.to_dot(text) if source_file(name).endswith(".seq") else text
     except ValueError as problem:
@@ -186,7 +188,7 @@ def source_of(name):
 
 
 def is_current(name):
-    path = os.path.join(HERE, name + ".svg")
+    path = os.path.join(PICTURES, name + ".svg")
     return os.path.exists(path) and stamp(source_of(name)) in read(path).partition("\n")[0]
 
 
@@ -219,11 +221,11 @@ def main():
         name = os.path.splitext(os.path.basename(name))[0]
         try:
             if name not in known:
-                raise Refused(f"there is no diagrams/{name}.dot; there are: {', '.join(known)}")
+                raise Refused(f"there is no diagrams/sources/{name}.dot; there are: {', '.join(known)}")
             if name in generators():
-                write(os.path.join(HERE, name + ".dot"), generate(name))
+                write(os.path.join(SOURCES, name + ".dot"), generate(name))
             if wanted or not is_current(name):
-                write(os.path.join(HERE, name + ".svg"), render(source_of(name), name))
+                write(os.path.join(PICTURES, name + ".svg"), render(source_of(name), name))
         except Refused as problem:
             print(f"diagrams/{name}: {problem}", file=sys.stderr)
             failed = True

@@ -5,7 +5,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NODE = os.path.join(ROOT, os.environ.get("BUILD", "build"), "02-engines", "node")
 
 
@@ -33,5 +33,5 @@ def draw(arguments, commands, generator):
         refused = [line for line in answers.splitlines() if re.match(r"[A-Z_]+: ", line)]
         if refused:
             sys.exit("\n".join(refused))
-        print(f"// Drawn by diagrams/{generator} from a store of 02-engines; do not edit.")
+        print(f"// Drawn by diagrams/tool/{generator} from a store of 02-engines; do not edit.")
         print(call([*flags, "--dot"]), end="")
