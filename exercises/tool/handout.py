@@ -88,7 +88,7 @@ def handout_files() -> Files:
             ".gitattributes": Path(".gitattributes").read_text(),
             "Makefile": (CLASSROOM / "Makefile").read_text(),
             "lib/deps": Path("lib/deps").read_text(),
-            **{f"{TOOL}/{name}": Path("tests/lint", name).read_text() for name in ("deps.sh", "deps_cache.sh")}}
+            **{f"{TOOL}/{name}": Path("lib/make", name).read_text() for name in ("deps.sh", "deps_cache.sh")}}
 
 
 def digest_of(folder: Path) -> str:

@@ -17,7 +17,7 @@ from chapter import BUILD, read
 from pages import tracked_files
 
 # What every check rests on. Of the files at the top, make reads some unasked, and so do gdb and git.
-COMMON = re.compile(r"[^/]+$|(tests|exercises)/[^/]+\.mk$|tests/python$|tests/cairntest/check\.py|lib/|exercises/tool/|exercises/[^/]+/holes|tests/harness/|tests/deps|tests/lint/deps[._]")
+COMMON = re.compile(r"[^/]+$|(tests|exercises)/[^/]+\.mk$|tests/python$|tests/cairntest/check\.py|lib/|exercises/tool/|exercises/[^/]+/holes|tests/harness/|tests/deps")
 PAPER = "exercises/exam/README.md"  # a page that a program reads
 BEGAN = time.time()  # before anything is built, or waited for
 WITHDRAWN = "withdrawn "

@@ -68,7 +68,7 @@ def needs(program, path=None):
 
 
 def python_with(*modules):
-    """A Python that can import the modules: the system's, the user's, or that of tests/lint/deps_cache.sh."""
+    """A Python that can import the modules: the system's, the user's, or that of lib/make/deps_cache.sh."""
     for python in filter(shutil.which, ("/usr/bin/python3", "python3", "cairn-python3")):
         if subprocess.run([python, "-c", f"import {', '.join(modules)}"], capture_output=True).returncode == 0:
             return python

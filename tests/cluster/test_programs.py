@@ -14,7 +14,7 @@ def install(thing, package):
     with tempfile.NamedTemporaryFile("w", suffix=".deps") as file:
         file.write(f"{thing} {package}\n")
         file.flush()
-        code, text = run_program(["sh", f"{ROOT}/tests/lint/deps.sh", "install", file.name], 600)
+        code, text = run_program(["sh", f"{ROOT}/lib/make/deps.sh", "install", file.name], 600)
     equal(0, code, text)
 
 

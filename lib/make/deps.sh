@@ -45,7 +45,7 @@ manager() {
 search() { export PKG_CONFIG_PATH="${PKG_CONFIG_PATH:+$PKG_CONFIG_PATH:}$1"; }
 
 CACHE_CFLAGS='' CACHE_LIBS='' ROOT=''
-# shellcheck source=tests/lint/deps_cache.sh
+# shellcheck source=lib/make/deps_cache.sh
 if [ "$(id -u)" -ne 0 ] && [ "$(manager)" = apt-get ]; then . "$(dirname "$0")/deps_cache.sh"; fi
 if [ "$command" = path ]; then
     case :$PATH: in *":$ROOT/programs:"*) echo "$PATH" ;; *) echo "${ROOT:+$ROOT/programs:}$PATH" ;; esac
@@ -349,7 +349,7 @@ is_cached() {
 
 # pkg-config's -I becomes -isystem: our warnings are for our code.
 variables() {
-    echo "# Written by tests/lint/deps.sh from the deps files."
+    echo "# Written by lib/make/deps.sh from the deps files."
     echo "INSTALLED_DEPS := $*"
     for file in "$@"; do
         key=$(basename "$(dirname "$file")")

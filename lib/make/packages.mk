@@ -1,6 +1,6 @@
 # Installs what the goals need before anything is built, and nothing else.
 
-DEPS         = CC="$(CC)" sh tests/lint/deps.sh
+DEPS         = CC="$(CC)" sh lib/make/deps.sh
 INSTALL_DEPS = $(DEPS) install
 
 # Programs that were unpacked for a user without root.
@@ -37,7 +37,7 @@ include build/deps.mk
 DEPS_FILES := $(filter $(WANTED_DEPS) $(INSTALLED_DEPS),$(ALL_DEPS))
 is_current := $(call equal,$(INSTALLED_DEPS) $(DEPS_CACHE),$(DEPS_FILES) $(wildcard $(DEPS_CACHE)))
 .PHONY: deps-changed
-build/deps.mk: tests/lint/deps.sh $(DEPS_FILES) $(if $(is_current),,deps-changed)
+build/deps.mk: lib/make/deps.sh $(DEPS_FILES) $(if $(is_current),,deps-changed)
 	$(Q)$(INSTALL_DEPS) $(DEPS_FILES)
 	$(Q)$(DEPS) make $(DEPS_FILES) >$@.$$$$ && mv $@.$$$$ $@
 endif
