@@ -56,7 +56,7 @@ def needs_linux(what):
         skip(f"it needs Linux's {what}")
 
 
-def lacks(tool):
+def not_installed(tool):
     """Ends a test whose client or tool is not installed. It is skipped, except under .ci/run."""
     assert not os.environ.get("CAIRN_REQUIRE_TOOLS"), f"{tool} is not installed"
     skip(f"{tool} is not installed")
@@ -64,7 +64,7 @@ def lacks(tool):
 
 def needs(program, path=None):
     if not shutil.which(program, path=path):
-        lacks(program)
+        not_installed(program)
 
 
 def python_with(*modules):
@@ -72,7 +72,7 @@ def python_with(*modules):
     for python in filter(shutil.which, ("/usr/bin/python3", "python3", "cairn-python3")):
         if subprocess.run([python, "-c", f"import {', '.join(modules)}"], capture_output=True).returncode == 0:
             return python
-    return lacks(f"the Python module {' or '.join(modules)}")
+    return not_installed(f"the Python module {' or '.join(modules)}")
 
 
 def equal(expected, seen, what=""):
@@ -84,6 +84,12 @@ def within(text, *parts):
     for part in parts:
         if str(part) not in text:
             raise AssertionError(f"{part!r} is not in:\n{text}")
+
+
+def not_within(text, *parts):
+    for part in parts:
+        if str(part) in text:
+            raise AssertionError(f"{part!r} should not be in:\n{text}")
 
 
 def fails(sqlstate, action, message=None, position=None):
