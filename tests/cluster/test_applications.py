@@ -21,7 +21,7 @@ from cairntest.check import equal, skip, soak, within
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program, spawn, temporary_directory, until
-from test_programs import install
+from helpers.clients import install
 
 UNLEASH = "unleash-server@6.10.1"
 PREFECT = ["prefect=3.6.23", "sqlalchemy<2.1", "greenlet"]

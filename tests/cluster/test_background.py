@@ -2,7 +2,7 @@
 from cairntest import pgwire
 from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster, until
-from test_stalls import metric
+from helpers.nodes import metric
 
 TIMEOUT_S = 300
 

@@ -14,20 +14,14 @@ from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.postgres import program
 from cairntest.processes import BUILD, CAIRN, ROOT, Cluster, mount_small, run_program, spawn, temporary_directory, until
 from cairntest.secure import run, secure_cluster
-from test_bank import TOTAL, Bank
-from test_basic import metric
-from test_failover import Client
-from test_feed import NOW, disturb, is_collected
+from helpers.bank import TOTAL, Bank, disturb
+from helpers.failover import Client
+from helpers.feeds import NOW, is_collected
+from helpers.nodes import cairn, metric
 
 ROUNDS = int(os.environ.get("CLUSTER_BACKUP_ROUNDS", "1"))
 SAMPLE = f"{ROOT}/tests/17-operations/reference/backup-format-1"  # every later release must restore it
 ENGINES = ("rocksdb", "lsm", "btree", "mem")
-
-
-def cairn(cluster, *words, status=0):
-    code, text = cluster.cairn(*words, deadline_s=300)
-    equal(status, code, text)
-    return text
 
 
 @test

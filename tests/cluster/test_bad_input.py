@@ -1,6 +1,5 @@
 """What people, programs and machines get wrong. Each case: a clear error (with SQLSTATE where SQL is spoken), the
 node lives unless its own data is damaged, and nothing acknowledged is lost."""
-import inspect
 import os
 import random
 import re
@@ -9,7 +8,6 @@ import selectors
 import shutil
 import socket
 import struct
-import sys
 import threading
 import time
 
@@ -17,9 +15,8 @@ from cairntest import pgwire, processes
 from cairntest.ports import free_ports, is_free
 from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, process_field, raise_open_files, run_program, until
+from helpers.full_disk import MIB, Ballast, disk_full, fill, ledger_is_intact, unharmed
 
-MIB = 1024 * 1024
-ROWS = 100
 CUT_OFF_S = 10  # a client that does not introduce itself is cut off after this time
 
 _cluster = None
@@ -39,25 +36,6 @@ def shared():
 def finish():
     if _cluster is not None:
         _cluster.kill_all()
-
-
-def fill(connection):
-    connection.query("CREATE TABLE ledger (id int4 PRIMARY KEY, amount int8 NOT NULL, note varchar(5))")
-    values = ", ".join(f"({k}, {k * k}, 'n{k}')" for k in range(ROWS))
-    equal(f"INSERT 0 {ROWS}", connection.query(f"INSERT INTO ledger VALUES {values}").tag)
-
-
-def ledger_is_intact(node, timeout_s=30 * SLOW):
-    with node.connect(timeout_s=timeout_s, connect_timeout_s=timeout_s) as connection:
-        equal([(str(ROWS), str(sum(k * k for k in range(ROWS))))],
-              connection.query("SELECT count(*), sum(amount) FROM ledger").rows, f"through node {node.number}")
-
-
-def unharmed(cluster, pids):
-    """Every node is the process it was, serves, and shows the ledger."""
-    for node, pid in zip(cluster.nodes, pids):
-        assert node.running and node.process.pid == pid, f"node {node.number} has ended:\n{node.log_tail()}"
-        ledger_is_intact(node)
 
 
 def harmless(function):
@@ -516,31 +494,6 @@ def the_data_directory_of_another_node_is_refused():
 # ---- the disk ----------------------------------------------------------------------------------------
 
 
-class Ballast:
-    """A file that takes room from a file system."""
-
-    def __init__(self, directory, size_mib=0):
-        self.path = os.path.join(directory, "ballast")
-        self.file = open(self.path, "wb", buffering=0)
-        for _ in range(size_mib):
-            self.file.write(bytes(MIB))
-
-    def top_up(self):
-        """All that is left."""
-        block = bytes(64 * 1024)
-        while block:
-            try:
-                while self.file.write(block) == len(block):
-                    pass
-            except OSError:
-                pass
-            block = block[:len(block) // 4]
-
-    def drop(self):
-        self.file.close()
-        os.remove(self.path)
-
-
 def await_still(disks):
     """Nobody writes a file any more: an engine need not survive that its disk fills in the middle of one."""
     free, since = None, time.monotonic()
@@ -572,33 +525,6 @@ def write_until_refused(node, first_key, rows_max=5000):
 def keys_of(node):
     with node.connect(timeout_s=60 * SLOW) as connection:
         return {int(row[0]) for row in connection.query("SELECT id FROM big").rows}
-
-
-def disk_full(sizes_mib, act, flags=()):
-    """A cluster with its data on small disks: sizes_mib[k] for node k + 1, None: the ordinary disk."""
-    disks = [size and processes.mount_small(size) for size in sizes_mib]
-    if any(size and not disk for size, disk in zip(sizes_mib, disks)):
-        return in_a_namespace(inspect.stack()[1].function)
-    cluster = Cluster(flags=flags, logs=processes.temporary_directory())
-    for node, disk in zip(cluster.nodes, disks):
-        if disk:
-            node.data = os.path.join(disk, f"n{node.number}")
-    with cluster:
-        with cluster[1].connect() as connection:
-            fill(connection)
-            connection.query("CREATE TABLE big (id int4 PRIMARY KEY, body text)")
-        return act(cluster, disks)
-
-
-def in_a_namespace(name):
-    """Who may not mount may do so in a user namespace: the test again, in there."""
-    unshare = ["unshare", "--user", "--map-root-user", "--mount"]
-    assert "CLUSTER_IN_NAMESPACE" not in os.environ, "the mount failed in the namespace too"
-    if not shutil.which("unshare") or run_program([*unshare, "mount", "-t", "tmpfs", "tmpfs", "/tmp"])[0] != 0:
-        skip("a small file system needs root or user namespaces, on Linux")
-    code, text = run_program([*unshare, sys.executable, sys.argv[0], name], 300,
-                             env={**os.environ, "CLUSTER_IN_NAMESPACE": "1", "CAIRN_RESULT": ""})
-    assert code == 0, text
 
 
 @slow

@@ -1,6 +1,5 @@
 """What a cluster promises when nothing is broken on purpose: SQL on any node, transactions that are serializable,
 and restarts that lose nothing."""
-import http.client
 import json
 import os
 import shutil
@@ -12,6 +11,7 @@ from cairntest import pgwire, processes
 from cairntest.ports import free_ports
 from cairntest.check import equal, fails, say, slow, test, within
 from cairntest.processes import CAIRN, ROOT, SLOW, Cluster, process_field, run_program, until
+from helpers.nodes import metric, page
 
 INCREMENTS, CLIENTS = 50, 16
 
@@ -208,22 +208,6 @@ def silent_nodes_cost_the_status_their_time_together():
             cluster.status()
             return time.monotonic() - start < 3.9
         until("a status that waits for both nodes together", waits_once)
-
-
-def page(node, path):
-    """(status, body) of a page of the node's."""
-    connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=10 * SLOW)
-    try:
-        connection.request("GET", path)
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-    finally:
-        connection.close()
-
-
-def metric(node, name):
-    lines = [line.split() for line in page(node, "/metrics")[1].splitlines()]
-    return next(float(line[1]) for line in lines if line[0] == name)
 
 
 @test

@@ -1,13 +1,12 @@
 """The dashboard in Chromium without a window, on real nodes. Only with CLUSTER_BROWSER=1: it takes chromium and chromium-driver."""
 import json
-import os
 import signal
 
 import made_up
 from cairntest.browser import ENTER, Browser
 from cairntest.check import equal, say, soak, within
 from cairntest.processes import Cluster
-from test_dashboard import HOSTILE_KEY
+from helpers.dashboard import HOSTILE_KEY
 
 END, LEFT, ESCAPE = "\ue010", "\ue012", "\ue00c"
 

@@ -10,18 +10,14 @@ import threading
 from cairntest import pgwire
 from cairntest.check import equal, say, test, within
 from cairntest.processes import SLOW, TABLES, Cluster, until
-from test_basic import metric, page
+from helpers.nodes import metric, page
+from helpers.statements import query
 
 
 def rocksdb_cluster():
     cluster = Cluster(flags=["--leaders-apart"])
     cluster.flags += ["--engine=rocksdb", "--range-size=64M"]
     return cluster
-
-
-def query(node, sql):
-    with node.connect(timeout_s=60 * SLOW) as connection:
-        return connection.query(sql)
 
 
 def load_table(cluster):

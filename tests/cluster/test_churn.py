@@ -20,9 +20,9 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, say, soak, within
 from cairntest.processes import CAIRN, SLOW, Cluster, Node, run_program, until
-from test_dashboard import await_document
-from test_failover import Campaign, Counter, Reader, Writer, longest_pause
-from test_placement import nodes_of
+from helpers.dashboard import await_document
+from helpers.failover import Campaign, Counter, Reader, Writer, longest_pause
+from helpers.nodes import nodes_of
 
 DURATION_S = int(os.environ.get("CLUSTER_CHURN_S", "0"))
 SEED = int(os.environ.get("CLUSTER_SEED", random.randrange(10 ** 6)))

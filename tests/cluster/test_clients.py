@@ -4,10 +4,7 @@ import os
 from cairntest import processes
 from cairntest.check import equal, python_with, say, skip, test, within
 from cairntest.processes import Cluster, run_program
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-DEBIAN_MODULES = "/usr/share/nodejs"
-NODE_MODULES = os.path.join(processes.ROOT, "build", "node-postgres")
+from helpers.clients import CLUSTER_TESTS, node_modules
 
 _cluster = None
 
@@ -116,7 +113,7 @@ def pgbench_runs_a_script_in_each_protocol():
 def psycopg2_binds_commits_fails_and_cancels():
     cluster = shared()
     python = python_with("psycopg2")
-    code, text = run_program([python, os.path.join(HERE, "client_psycopg2.py"), *(node.port for node in cluster.nodes)])
+    code, text = run_program([python, os.path.join(CLUSTER_TESTS, "client_psycopg2.py"), *(node.port for node in cluster.nodes)])
     equal(0, code, text)
     say(text.strip().splitlines()[-1])
 
@@ -124,7 +121,7 @@ def psycopg2_binds_commits_fails_and_cancels():
 @test
 def asyncpg_connects_binds_and_copies():
     python = python_with("asyncpg")
-    equal((0, ""), run_program([python, os.path.join(HERE, "client_asyncpg.py"), shared()[1].port]))
+    equal((0, ""), run_program([python, os.path.join(CLUSTER_TESTS, "client_asyncpg.py"), shared()[1].port]))
 
 
 @test
@@ -147,26 +144,13 @@ def psql_connects_in_the_c_locale():
         ["psql", "-XAtc", "SELECT current_setting('client_encoding'), 'é', length('é')"], env=env))
 
 
-def node_modules():
-    """Where pg is: Debian has a package of it, elsewhere npm gets it."""
-    if os.path.isdir(f"{DEBIAN_MODULES}/pg"):
-        return DEBIAN_MODULES
-    if not os.path.isdir(os.path.join(NODE_MODULES, "node_modules", "pg")):
-        os.makedirs(NODE_MODULES, exist_ok=True)
-        with open(os.path.join(NODE_MODULES, "package.json"), "w") as file:
-            file.write('{"private": true}\n')
-        code, text = run_program(["npm", "install", "--no-audit", "--no-fund", "pg@8"], 120, cwd=NODE_MODULES)
-        equal(0, code, "npm could not install pg: " + text)
-    return os.path.join(NODE_MODULES, "node_modules")
-
-
 @test
 def node_postgres_binds_commits_fails_and_cancels():
     if os.environ.get("CLUSTER_NO_NODE") == "1":
         skip("CLUSTER_NO_NODE=1")
     modules = node_modules()
     cluster = shared()
-    code, text = run_program(["node", os.path.join(HERE, "client_pg.js"), *(node.port for node in cluster.nodes)],
+    code, text = run_program(["node", os.path.join(CLUSTER_TESTS, "client_pg.js"), *(node.port for node in cluster.nodes)],
                              env={**os.environ, "NODE_PATH": modules})
     equal(0, code, text)
     say(text.strip().splitlines()[-1])
@@ -174,7 +158,7 @@ def node_postgres_binds_commits_fails_and_cancels():
 
 def compare_program(name, *command, env=None):
     """Runs programs/NAME, whose output against PostgreSQL 15 stands beside it."""
-    path = os.path.join(HERE, "programs", name)
+    path = os.path.join(CLUSTER_TESTS, "programs", name)
     with open(os.path.splitext(path)[0] + ".out") as file:
         expected = file.read()
     code, text = run_program([*command, path, shared()[1].port, "postgres"], env=env)

@@ -10,8 +10,8 @@ import subprocess
 from cairntest import processes
 from cairntest.check import equal, needs_linux, say, skip, test
 from cairntest.processes import CAIRND, Cluster, SLOW
+from helpers.clients import CLUSTER_TESTS
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 PAGE = os.path.join(processes.ROOT, "final", "life-of-a-statement.md")
 ROW = re.compile(r"^\| \d+ \| [^|]* \| `(\w+\.c)`: `(\w+)` \|", re.M)
 VALUE = "granite that nobody else has written down in any of these nodes before"
@@ -62,7 +62,7 @@ def start_watched(cluster):
     needs_linux("LD_PRELOAD")
     library, reports = os.path.join(cluster.directory, "copies.so"), {}
     subprocess.run([os.environ.get("CC") or "cc", "-std=c17", "-D_GNU_SOURCE", "-O1", "-fno-builtin", "-fPIC", "-shared",
-                    "-o", library, os.path.join(HERE, "copies.c"), "-ldl"], check=True)
+                    "-o", library, os.path.join(CLUSTER_TESTS, "copies.c"), "-ldl"], check=True)
     for node in cluster.nodes:
         reports[node] = os.path.join(cluster.directory, f"copies{node.number}")
         node.start(env={**os.environ, "LD_PRELOAD": library, "COPIES_OF": VALUE, "COPIES_TO": reports[node]})

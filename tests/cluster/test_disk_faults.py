@@ -2,62 +2,24 @@
 
 CLUSTER_DISK_FAULTS=1 runs the whole matrix. The deadlines only end a test that hangs; the times are printed."""
 import contextlib
-import functools
 import itertools
 import os
 import re
 import shutil
 import signal
-import subprocess
-import sys
 import threading
 import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, say, skip, slow, soak, test, within
-from cairntest.processes import ENGINE, SLOW, Cluster, temporary_directory, until
-from test_stall import HERE, Writer, leader_of_everything
+from cairntest.processes import Cluster, until
+from helpers.faulty_disk import Writer, faulty_cluster, inject, is_hit, run
+from helpers.nodes import leader_of_everything
 
 EVERYTHING = os.environ.get("CLUSTER_DISK_FAULTS")
 COMPLAINT = "a thread is blocked|disk stalled|storage is damaged|fatal: "
 COLD_ROWS = 400
-
-
-@functools.lru_cache
-def library():
-    if sys.platform != "linux" or SLOW > 1 or ENGINE or os.environ.get("CLUSTER_STIR"):
-        skip("it needs Linux, RocksDB, stable leaders and nodes without a sanitizer")
-    path = os.path.join(temporary_directory(), "faulty_disk.so")
-    subprocess.run([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", path,
-                    os.path.join(HERE, "faulty_disk.c"), "-ldl"], check=True)
-    return path
-
-
-def run(node, sql):
-    with node.connect(timeout_s=60) as connection:
-        return connection.query(sql)
-
-
-@contextlib.contextmanager
-def faulty_cluster(*flags, nodes=3):
-    cluster = Cluster(nodes, flags=["--placed-by-hand", "--range-size=1G", "--min-election-timeout=1s", *flags])
-    for node in cluster.nodes:
-        node.start(env={**os.environ, "LD_PRELOAD": library(),
-                        "DISK_FAULT": f"{node.data}.fault", "DISK_FAULT_HIT": f"{node.data}.hit"})
-    with cluster:
-        for table in ("t (id int PRIMARY KEY, v text)", "bulk (v text)"):
-            until("a table is created", lambda table=table: run(cluster[1], f"CREATE TABLE IF NOT EXISTS {table}"))
-        yield cluster
-    shutil.rmtree(cluster.directory)
-
-
-def inject(node, fault):
-    os.symlink(fault, f"{node.data}.fault")
-
-
-def is_hit(node):
-    return os.path.exists(f"{node.data}.hit")
 
 
 # ---- workloads that make the victim use a file -------------------------------------------------------

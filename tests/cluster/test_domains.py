@@ -1,15 +1,7 @@
 """Domains across nodes, their refused forms, and their feature level."""
-from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
-
-
-def error_of(run, *arguments):
-    try:
-        run(*arguments)
-    except pgwire.PgError as error:
-        return error
-    raise AssertionError(f"{arguments} succeeded")
+from helpers.statements import error_of, sqlstate_of
 
 
 @test
@@ -21,15 +13,15 @@ def statements_follow_a_domain_that_another_node_replaces():
         equal("7", user.execute("cast", "7").value)
         user.execute("add", "1")
         admin.run("DROP DOMAIN small; CREATE DOMAIN small int CHECK (VALUE < 5); ALTER TABLE t ALTER a TYPE small")
-        equal("23514", error_of(user.execute, "add", "7").sqlstate)
-        equal("23514", error_of(user.execute, "cast", "7").sqlstate)
+        equal("23514", sqlstate_of(user.execute, "add", "7"))
+        equal("23514", sqlstate_of(user.execute, "cast", "7"))
         admin.run("ALTER TABLE t ALTER a TYPE int; DROP DOMAIN small; CREATE DOMAIN small int")
         user.execute("add", "7")
         equal("7", user.execute("cast", "7").value)
 
         user.run("BEGIN; CREATE TABLE u (a small)")
         admin.run("DROP DOMAIN small")
-        equal("40001", error_of(user.run, "COMMIT").sqlstate)
+        equal("40001", sqlstate_of(user.run, "COMMIT"))
 
 
 @test
@@ -48,7 +40,7 @@ def unsupported_forms_of_domains_are_refused_by_name():
                                  ("CREATE DOMAIN e int DEFAULT nextval('s')", "temporary objects")]:
             error = error_of(sql.run, statement)
             equal(("0A000", True), (error.sqlstate, words in str(error)), f"{statement}: {error}")
-        equal("54000", error_of(sql.run, "CREATE DOMAIN e int" + " CHECK (true)" * 101).sqlstate)
+        equal("54000", sqlstate_of(sql.run, "CREATE DOMAIN e int" + " CHECK (true)" * 101))
 
 
 @test
@@ -59,7 +51,7 @@ def a_record_that_a_trigger_returns_is_checked_against_the_domains():
                 AS 'DECLARE r record; BEGIN SELECT NEW.a - 1 INTO r; RETURN r; END';
             CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()""")
         equal("1", sql.query("INSERT INTO t VALUES (2) RETURNING a").value)
-        equal("23514", error_of(sql.run, "INSERT INTO t VALUES (1)").sqlstate)
+        equal("23514", sqlstate_of(sql.run, "INSERT INTO t VALUES (1)"))
 
 
 @test
@@ -80,7 +72,7 @@ def an_array_of_a_subquery_is_not_in_the_domain_of_its_elements():
 def a_check_can_name_no_column_but_value():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         for sqlstate, name in [("42703", "tableoid"), ("42703", "d"), ("42P01", "d.value"), ("42P01", "d.*")]:
-            equal(sqlstate, error_of(sql.run, f"CREATE DOMAIN d int CHECK (to_json({name}) IS NULL)").sqlstate, name)
+            equal(sqlstate, sqlstate_of(sql.run, f"CREATE DOMAIN d int CHECK (to_json({name}) IS NULL)"), name)
 
 
 @test

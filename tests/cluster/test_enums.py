@@ -1,15 +1,7 @@
 """Enum types across nodes, as parameters, and below their feature level."""
-from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
-
-
-def sqlstate_of(run, *arguments):
-    try:
-        run(*arguments)
-    except pgwire.PgError as error:
-        return error.sqlstate
-    return None
+from helpers.statements import sqlstate_of
 
 
 @test

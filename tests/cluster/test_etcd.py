@@ -6,11 +6,11 @@ import random
 import signal
 import socket
 import subprocess
-import tempfile
 
 from cairntest.check import equal, python_with, test, within
-from cairntest.etcd_tools import ENV, Http, b64, etcdctl, etcdctl_command, leader_port, ports_of
-from cairntest.processes import CAIRN, READY_S, ROOT, Cluster, run_program, spawn, temporary_directory, until
+from cairntest.etcd_tools import Http, b64, etcdctl, etcdctl_command, leader_port, ports_of
+from cairntest.processes import CAIRN, READY_S, ROOT, Cluster, run_program, temporary_directory, until
+from helpers.etcd_clients import Background, run_client_with_failover
 
 MIB = 2**20
 
@@ -38,22 +38,6 @@ def kv(*words, status=0, stdin=b""):
     done = subprocess.run(kv_command(*words), input=stdin, capture_output=True, timeout=READY_S)
     equal(status, done.returncode, f"cairn kv {words}: {done.stderr}")
     return done.stdout + done.stderr
-
-
-class Background:
-    def __init__(self, command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=ENV):
-        self.output = tempfile.NamedTemporaryFile()
-        self.process = spawn(command, stdin=stdin, stdout=self.output, stderr=stderr, env=env)
-
-    def words(self):
-        with open(self.output.name) as file:
-            return file.read().split()
-
-    def stop_after(self, word):
-        until(f"{self.process.args} prints {word}", lambda: word in " ".join(self.words()))
-        self.process.terminate()
-        self.process.wait()
-        return self.words()
 
 
 @test
@@ -304,22 +288,6 @@ def cairn_kv_stores_random_lines_exactly():
         script += f" put\t{quote}random{quote}  {quote}{value}{quote}\nget random\n"
         expected += f"OK\n{value}\n"
     equal(expected, kv(stdin=script.encode()).decode())
-
-
-def run_client_with_failover(cluster, command, **env):
-    """The client gets the port of a follower, prints a line when the leader is to die, and reads one afterwards."""
-    leader = leader_port(ports_of(cluster))
-    follower = next(port for port in ports_of(cluster) if port != leader)
-    client = Background([*command, str(follower)], stdin=subprocess.PIPE, stderr=None, env=ENV | env)
-    until("the client is ready", lambda: client.words() or client.process.poll() is not None)
-    victim = cluster[leader - cluster.port + 1]
-    victim.kill()
-    try:
-        until("a read succeeds", lambda: "header" in Http(follower).call("kv/range", key="eA=="))
-        client.process.communicate(b"\n", READY_S)
-    finally:
-        victim.start().await_serving()
-    equal((0, ["ready", "done"]), (client.process.returncode, client.words()))
 
 
 @test

@@ -7,7 +7,7 @@ from cairntest.check import equal, soak
 from cairntest.etcd_tools import kill_leader
 from cairntest.kubernetes import ApiServer, succeed
 from cairntest.processes import ROOT, Cluster
-from test_etcd import run_client_with_failover
+from helpers.etcd_clients import run_client_with_failover
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 EVENTS = "/api/v1/namespaces/default/events"

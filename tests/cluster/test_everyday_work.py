@@ -4,8 +4,7 @@ import re
 
 from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster
-from test_sql_memory import peak_mb
-from test_stalls import metric
+from helpers.nodes import metric, peak_mb
 
 
 @contextlib.contextmanager

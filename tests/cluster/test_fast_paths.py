@@ -8,29 +8,20 @@ import itertools
 import os
 import random
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
 from cairntest.check import equal, say, soak, within
 from cairntest.processes import Cluster, until
+from helpers.wire import TIMEOUT_S, copy
 
 ROUNDS = int(os.environ.get("CLUSTER_FAST_PATH_ROUNDS", "0"))
 FLAGS = ["--cache=1M", "--range-size=1M", "--retention=20s"]
-TIMEOUT_S = 120
 ISOLATIONS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 
 
 def padding(size):
     return base64.b64encode(random.randbytes(size * 3 // 4)).decode()
-
-
-def copy(connection, table, rows):
-    data = "".join("\t".join(map(str, row)) + "\n" for row in rows).encode()
-    chunks = b"".join(pgwire.message(b"d", data[at:at + 65536]) for at in range(0, len(data), 65536))
-    connection.deadline = time.monotonic() + TIMEOUT_S
-    connection.send(pgwire.message(b"Q", f"COPY {table} FROM STDIN\0".encode()) + chunks + pgwire.message(b"c"))
-    return connection._answers(TIMEOUT_S)[-1].count
 
 
 def numbers(connection, sql):

@@ -1,7 +1,6 @@
 """Change feeds and historical reads through `cairn feed` and stock drivers."""
 import json
 import os
-import random
 import shutil
 import subprocess
 import tempfile
@@ -11,24 +10,10 @@ from cairntest import pgwire
 from cairntest.check import equal, fails, python_with, say, soak, test, within
 from cairntest.postgres import Postgres, program
 from cairntest.processes import CAIRN, ROOT, Cluster, run_program, spawn, until
-from test_bank import ACCOUNTS, TOTAL, Bank
+from helpers.bank import TOTAL, Bank, disturb
+from helpers.feeds import NOW, brief, is_collected, messages_of, run_feed
 
 ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))
-NOW = "SELECT cluster_logical_timestamp()"
-
-
-def messages_of(result):
-    return [json.loads(row[0]) for row in result.rows]
-
-
-def brief(messages):
-    return ["reset" if "reset" in m else m["row"] or ("deleted", *m["key"].values()) for m in messages if "table" in m]
-
-
-def run_feed(cluster, *words):
-    code, text = cluster.cairn("feed", "--until=now", *words)
-    equal(0, code, text)
-    return [json.loads(line) for line in text.splitlines() if not line.startswith("cairn: created feed")]
 
 
 @test
@@ -264,32 +249,6 @@ def a_stalled_feed_does_not_block_writers_and_gets_an_error_instead_of_a_gap():
                 message = json.loads(answer[1])
                 assert message.get("resolved", message.get("timestamp")) < start
         equal("72000", pgwire.fields_of(answer[1])["C"])
-
-
-def is_collected(sql, timestamp):
-    try:
-        sql.query(f"SELECT n FROM t AS OF SYSTEM TIME {timestamp} WHERE id = 1")
-    except pgwire.PgError as error:
-        return error.sqlstate == "72000"
-    return False
-
-
-def disturb(bank, rounds):
-    """Yields after each round of a split and a kill. The first victim is the consumer's gateway."""
-    try:
-        for client in bank.tellers + bank.auditors:
-            client.start()
-        bank.await_progress()
-        for k in range(rounds):
-            key = f"/101/1/{random.randrange(ACCOUNTS)}"
-            until("a split", lambda: bank.cluster.cairn("range", "split", key)[0] == 0)
-            victim = bank.cluster[k % 3 + 1]
-            victim.kill()
-            victim.start().await_serving()
-            bank.await_progress()
-            yield
-    finally:
-        bank.books.stopping.set()
 
 
 @test

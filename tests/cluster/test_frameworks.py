@@ -15,8 +15,7 @@ from cairntest.check import equal, skip, soak, within
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program, spawn, temporary_directory, until
-from test_clients import HERE
-from test_programs import install
+from helpers.clients import CLUSTER_TESTS, install
 
 NPM_HOME = f"{ROOT}/build/orms"
 NPM_PACKAGES = ["pg@8.13.1", "sequelize@6.37.5", "typeorm@0.3.20", "drizzle-orm@0.38.3", "drizzle-kit@0.30.1",
@@ -33,7 +32,7 @@ def client(port, *command, cwd=None):
 
 
 def copy_project(name):
-    return shutil.copytree(f"{HERE}/programs/{name}", f"{temporary_directory()}/{name}")
+    return shutil.copytree(f"{CLUSTER_TESTS}/programs/{name}", f"{temporary_directory()}/{name}")
 
 
 def same_lines(expected, actual):

@@ -3,8 +3,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster, run_program, until
-from test_basic import metric
-from test_fast_paths import copy as copy_rows
+from helpers.nodes import metric
+from helpers.wire import copy as copy_rows
 
 
 @test

@@ -5,8 +5,8 @@ import signal
 
 from cairntest.check import equal, test, within
 from cairntest.processes import CAIRN, CAIRND, Cluster, run_program, until
-from test_basic import page
-from test_join import make_table, value
+from helpers.nodes import page
+from helpers.statements import make_table, value
 
 
 def cairn(cluster, *words, status=0):

@@ -13,9 +13,9 @@ from pathlib import Path
 
 from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, TABLES, Cluster, run_program, spawn, until
-from test_bad_input import MIB, Ballast, disk_full
-from test_basic import metric, page
-from test_check import query
+from helpers.full_disk import MIB, Ballast, disk_full
+from helpers.nodes import metric, page
+from helpers.statements import query
 
 
 def await_status(cluster, expected_status, phrase):

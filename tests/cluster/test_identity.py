@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster, until
+from helpers.statements import sqlstate_of
 
 
 @functools.cache
@@ -25,19 +26,11 @@ def sessions(setup):
         yield admin, user
 
 
-def sqlstate_of(session, script):
-    try:
-        session.run(script)
-    except pgwire.PgError as error:
-        return error.sqlstate
-    return None
-
-
 def interrupted(admin, user, statement, change):
     """Runs `change` while `statement` waits for advisory lock 1 at READ COMMITTED. Returns the statement's SQLSTATE."""
     admin.run("SELECT pg_advisory_lock(1)")
     with ThreadPoolExecutor() as pool:
-        outcome = pool.submit(sqlstate_of, user, f"BEGIN ISOLATION LEVEL READ COMMITTED; {statement}; COMMIT")
+        outcome = pool.submit(sqlstate_of, user.run, f"BEGIN ISOLATION LEVEL READ COMMITTED; {statement}; COMMIT")
         until("the statement waits", lambda: admin.query("SELECT FROM pg_locks WHERE NOT granted").rows)
         admin.run(change)
         admin.run("SELECT pg_advisory_unlock(1)")
@@ -63,7 +56,7 @@ def a_deferred_check_reads_the_column_of_its_key():
         user.run("BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM parent")
         admin.run("ALTER TABLE child RENAME p TO former")
         admin.run("ALTER TABLE child ADD p bigint")
-        assert sqlstate_of(user, "COMMIT") in ("23503", "40001")
+        assert sqlstate_of(user.run, "COMMIT") in ("23503", "40001")
 
 
 @test
@@ -89,7 +82,7 @@ def a_cascade_into_a_guests_table_cannot_mislead_the_session():
         for when, key in (("BEFORE", 2), ("AFTER", 3)):
             user.run(f"CREATE OR REPLACE TRIGGER g {when} DELETE ON guest.item FOR EACH ROW "
                      "EXECUTE FUNCTION guest.mislead()")
-            equal("42501", sqlstate_of(admin, f"DELETE FROM shelf WHERE id = {key}"), when)
+            equal("42501", sqlstate_of(admin.run, f"DELETE FROM shelf WHERE id = {key}"), when)
         admin.run("DELETE FROM shelf WHERE id = 1")
         equal('"$user", public', admin.query("SHOW search_path").value)
         equal("2", admin.query("SELECT count(*) FROM guest.item").value)
@@ -103,13 +96,13 @@ def a_definition_needs_usage_for_the_function_that_it_is_bound_to():
         user.run("SET ROLE app; SET search_path = near, closed")
         user.run("SELECT top()")
         admin.run("DROP FUNCTION near.top")
-        equal("42501", sqlstate_of(user, "CREATE TABLE near.t (n int DEFAULT top())"))
+        equal("42501", sqlstate_of(user.run, "CREATE TABLE near.t (n int DEFAULT top())"))
         user.run("RESET search_path; SET check_function_bodies = off")
         user.run("CREATE FUNCTION near.late(n int DEFAULT top()) RETURNS int LANGUAGE sql RETURN n")
         user.run("SET search_path = closed")
-        equal("42501", sqlstate_of(user, "SELECT near.late()"))
+        equal("42501", sqlstate_of(user.run, "SELECT near.late()"))
         admin.run("GRANT USAGE ON SCHEMA closed TO app")
-        until("the grant arrives", lambda: sqlstate_of(user, "SELECT near.late()") is None)
+        until("the grant arrives", lambda: sqlstate_of(user.run, "SELECT near.late()") is None)
 
 
 @test
@@ -119,7 +112,7 @@ def a_temporary_table_belongs_to_its_session():
         for role in ("NONE", "app"):
             other.run(f"SET ROLE {role}")
             for statement in ("SELECT * FROM {}", "INSERT INTO {} VALUES ('x')", "COPY {} TO STDOUT", "TRUNCATE {}"):
-                assert sqlstate_of(other, statement.format(f"{schema}.basket")) in ("0A000", "42501"), statement
+                assert sqlstate_of(other.run, statement.format(f"{schema}.basket")) in ("0A000", "42501"), statement
         equal("4111", owner.query("SELECT * FROM basket").value)
 
 
@@ -128,7 +121,7 @@ def a_table_that_moves_to_a_closed_schema_is_closed_to_open_sessions():
     with sessions("CREATE SCHEMA vault; CREATE TABLE card (n text); GRANT ALL ON card TO app") as (admin, user):
         user.run("SET ROLE app; SELECT * FROM card")
         admin.run("ALTER TABLE card SET SCHEMA vault")
-        equal("42501", sqlstate_of(user, "SELECT * FROM vault.card"))
+        equal("42501", sqlstate_of(user.run, "SELECT * FROM vault.card"))
 
 
 @test
@@ -158,8 +151,8 @@ def a_revoke_reaches_an_open_transaction():
             session.run("SET ROLE app")
             session.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM menu")
         admin.run("REVOKE SELECT ON wage FROM app")
-        equal("42501", sqlstate_of(near, "SELECT * FROM wage"))
-        until("the other node refuses", lambda: sqlstate_of(far, "SELECT * FROM wage") == "42501")
+        equal("42501", sqlstate_of(near.run, "SELECT * FROM wage"))
+        until("the other node refuses", lambda: sqlstate_of(far.run, "SELECT * FROM wage") == "42501")
 
 
 @test
@@ -201,5 +194,5 @@ def new_formats_wait_for_feature_level_5():
     with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as admin:
         admin.run("CREATE ROLE app; CREATE TABLE t (id int PRIMARY KEY, p int REFERENCES t)")
         admin.run("ALTER TABLE t DISABLE TRIGGER ALL")
-        equal("0A000", sqlstate_of(admin, "GRANT pg_read_all_stats TO app"))
-        equal("0A000", sqlstate_of(admin, "ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES t"))
+        equal("0A000", sqlstate_of(admin.run, "GRANT pg_read_all_stats TO app"))
+        equal("0A000", sqlstate_of(admin.run, "ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES t"))

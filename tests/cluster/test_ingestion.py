@@ -7,10 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import ENGINE, Cluster, temporary_directory, until
-from test_bad_input import Ballast, disk_full
-from test_basic import metric
-from test_disk_faults import faulty_cluster, inject, is_hit, run
-from test_feed import brief, run_feed
+from helpers.faulty_disk import faulty_cluster, inject, is_hit, run
+from helpers.feeds import brief, run_feed
+from helpers.full_disk import Ballast, disk_full
+from helpers.nodes import metric
 
 ROWS = 5000  # one log entry
 INGESTED = "cairn_raft_ingested_bytes_total"

@@ -6,7 +6,7 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, say, test
 from cairntest.processes import Cluster, SLOW, until
-from test_basic import metric
+from helpers.nodes import metric
 
 ROWS = 40_000
 TAKEN_OVER_S = 60 * SLOW  # a lease of 5 s, and a look every 10 s

@@ -8,18 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, say, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, process_field, run_program, until
-from test_basic import page
-
-
-def value(node, sql):
-    with node.connect() as connection:
-        return connection.query(sql).value
-
-
-def make_table(node):
-    with node.connect() as connection:
-        connection.query("CREATE TABLE t (id int4 PRIMARY KEY)")
-        connection.query("INSERT INTO t VALUES (1), (2)")
+from helpers.nodes import page
+from helpers.statements import make_table, value
 
 
 @test

@@ -2,10 +2,9 @@
 What they do for waiting statements is in locks.txt."""
 from cairntest.check import equal, test, within
 from cairntest.processes import Cluster, temporary_directory, until
-from test_backup import cairn
-from test_basic import metric
-from test_feed import NOW, brief, run_feed
-from test_locks import SCHEMA, Sessions, scenarios
+from helpers.feeds import NOW, brief, run_feed
+from helpers.lock_scenarios import SCHEMA, Sessions, scenarios
+from helpers.nodes import cairn, metric
 
 FOLLOWERS = ("a row is followed although another one has taken its key",
              "a scan finds a row that has moved behind it",

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, fails, say, slow, soak, test, within
 from cairntest.processes import Cluster, until
-from test_stalls import check_iterations, metric
+from helpers.nodes import check_iterations, metric
 
 TIMEOUT_S = 900
 ROWS = int(os.environ.get("CLUSTER_LARGE_ROWS", 200000))

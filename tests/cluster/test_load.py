@@ -4,8 +4,8 @@ import subprocess
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import SLOW, Cluster, spawn, until
-from test_basic import metric
-from test_restore import client
+from helpers.clients import client
+from helpers.nodes import metric
 
 FLAGS = ["--sql-memory=32M", "--range-size=8M"]
 TIMEOUT_S = 120 * SLOW

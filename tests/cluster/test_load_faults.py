@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, say, slow, within
 from cairntest.processes import SLOW, Cluster, until
-from test_basic import metric
+from helpers.nodes import metric
 
 ROUNDS = int(os.environ.get("CLUSTER_LOAD_ROUNDS", "1"))
 SEED = int(os.environ.get("CLUSTER_SEED", random.randrange(10 ** 6)))

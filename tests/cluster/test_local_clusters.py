@@ -10,7 +10,8 @@ from pathlib import Path
 from cairntest.check import equal, needs, test, within
 from cairntest.local_cluster import LocalCluster
 from cairntest.processes import BUILD, CAIRN, CAIRND, ROOT, Cluster, run_program, spawn, temporary_directory, until
-from terminal import MORE, SHELL, Terminal
+from helpers.clients import converse
+from terminal import SHELL, Terminal
 
 
 def cairn_with_script(script):
@@ -250,19 +251,6 @@ def certificates_work_below_an_intermediate_ca_and_bad_keys_are_explained():
     converse(terminal, f"{CAIRN} sql --dir={cluster.directory} --user=ada\n", "Password: ")
     within(converse(terminal, "\x03", SHELL), "no password was entered")
     os.close(terminal.fd)
-
-
-def converse(terminal, keys, prompt):
-    """Returns what the keys have brought to the screen."""
-    terminal.await_prompt([SHELL, MORE, "Password: ", "cairn=> "], 60)
-    first = len(terminal.screen.rows)
-    os.write(terminal.fd, keys.encode())
-
-    def has_answered():
-        terminal.receive(0.1)
-        return len(terminal.screen.rows) > first and terminal.await_prompt([prompt], 0.1)
-    until(f"{prompt} after {keys}", has_answered, 60)
-    return "\n".join(terminal.screen.rows[first - 1:])
 
 
 @test

@@ -7,9 +7,8 @@ import signal
 from cairntest.check import equal, needs, skip, soak, test, within
 from cairntest.processes import until
 from cairntest.secure import SecureCluster, run
-from test_clients import HERE, node_modules
-from test_programs import JDBC, install
-from test_security import new_ca, psql
+from helpers.clients import CLUSTER_TESTS, JDBC, install, node_modules
+from helpers.tls import new_ca, psql
 
 # Clients normalize the first of these. The others have a character that is newer than SASLprep's
 # tables, one that it prohibits, and letters of both writing directions.
@@ -87,7 +86,7 @@ def node_postgres_logs_in():
     if os.environ.get("CLUSTER_NO_NODE"):
         skip("CLUSTER_NO_NODE=1")
     cluster = shared()
-    equal("ada\napp\n28P01\n28000\n", run("node", f"{HERE}/programs/secure.js", cluster.port, cluster.ca,
+    equal("ada\napp\n28P01\n28000\n", run("node", f"{CLUSTER_TESTS}/programs/secure.js", cluster.port, cluster.ca,
                                           *cluster.files("app"), NODE_PATH=node_modules()))
 
 
@@ -98,7 +97,7 @@ def jdbc_logs_in():
     cluster = shared()
     certificate, key = cluster.files("app")
     run("openssl", "pkcs8", "-topk8", "-nocrypt", "-outform", "DER", "-in", key, "-out", f"{key}.pk8")
-    equal("ada\napp\n28P01\n28000\n", run("java", "-cp", JDBC, f"{HERE}/programs/Secure.java", cluster.port,
+    equal("ada\napp\n28P01\n28000\n", run("java", "-cp", JDBC, f"{CLUSTER_TESTS}/programs/Secure.java", cluster.port,
                                           cluster.ca, certificate, f"{key}.pk8"))
 
 

@@ -8,7 +8,7 @@ from cairntest.check import equal, slow, soak, test
 from cairntest.pgwire import message
 from cairntest.postgres import Postgres
 from cairntest.processes import Cluster, until
-from test_locks import SCHEMA, Sessions, answer, read_scenarios
+from helpers.lock_scenarios import SCHEMA, Sessions, answer, read_scenarios
 
 LEVELS = ("read committed", "repeatable read", "serializable")
 TABLES = """DROP SCHEMA IF EXISTS side CASCADE; DROP SCHEMA public CASCADE; CREATE SCHEMA public;

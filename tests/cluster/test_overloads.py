@@ -3,7 +3,7 @@ import time
 
 from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster, until
-from test_basic import metric
+from helpers.nodes import metric
 
 OWN_SQRT = "CREATE FUNCTION sqrt(n int) RETURNS int IMMUTABLE RETURN -n"
 

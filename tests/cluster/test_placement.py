@@ -7,16 +7,10 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, say, soak, test, within
 from cairntest.processes import CAIRN, SLOW, Cluster, run_program, until
+from helpers.nodes import nodes_of
 
 ROWS = int(os.environ.get("CLUSTER_ROWS", "0"))
 PATIENCE_S = (120 + ROWS / 2000) * SLOW
-
-
-def nodes_of(cluster):
-    """What `cairn node list` says: {node: {column: cell}}, and its last line."""
-    code, text = cluster.cairn("node", "list")
-    rows = [[cell.strip() for cell in line.split("|")] for line in text.splitlines() if "|" in line]
-    return ({int(row[0]): dict(zip(rows[0], row)) for row in rows[1:]}, text.splitlines()[-1]) if code == 0 else ({}, "")
 
 
 def are_spread(cluster, numbers):

@@ -2,7 +2,7 @@
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
-from test_basic import metric
+from helpers.nodes import metric
 
 
 def answer(session, text):

@@ -4,28 +4,18 @@ import shutil
 import tempfile
 
 from cairntest.check import equal, soak
-from cairntest.processes import ROOT, Cluster, run_program
-from test_clients import HERE
-
-JDBC = "/usr/share/java/postgresql.jar"
-
-
-def install(thing, package):
-    with tempfile.NamedTemporaryFile("w", suffix=".deps") as file:
-        file.write(f"{thing} {package}\n")
-        file.flush()
-        code, text = run_program(["sh", f"{ROOT}/lib/make/deps.sh", "install", file.name], 600)
-    equal(0, code, text)
+from cairntest.processes import Cluster, run_program
+from helpers.clients import CLUSTER_TESTS, JDBC, install
 
 
 @soak("CLUSTER_PROGRAMS")
 def a_shop_on_django_gets_what_postgresql_answers():
     """programs/django.out is what it says on PostgreSQL 15."""
     install("python:django", "python3-django")
-    with open(os.path.join(HERE, "programs", "django.out")) as file:
+    with open(os.path.join(CLUSTER_TESTS, "programs", "django.out")) as file:
         expected = file.read()
     with tempfile.TemporaryDirectory() as directory, Cluster() as cluster:
-        project = shutil.copytree(os.path.join(HERE, "programs", "django"), f"{directory}/shop")
+        project = shutil.copytree(os.path.join(CLUSTER_TESTS, "programs", "django"), f"{directory}/shop")
         code, text = run_program(["/usr/bin/python3", f"{project}/use.py"], 300,
                                  env={**os.environ, "DBPORT": str(cluster[1].port)})
         equal((0, expected), (code, text))
@@ -36,8 +26,8 @@ def a_program_in_java_gets_what_postgresql_answers():
     """Through JDBC. programs/Java.out is what it says on PostgreSQL 15."""
     install("tool:javac", "default-jdk-headless")
     install(f"file:{JDBC}", "libpostgresql-jdbc-java")
-    with open(os.path.join(HERE, "programs", "Java.out")) as file:
+    with open(os.path.join(CLUSTER_TESTS, "programs", "Java.out")) as file:
         expected = file.read()
     with Cluster() as cluster:
-        code, text = run_program(["java", "-cp", JDBC, f"{HERE}/programs/Java.java", cluster[1].port, "postgres"], 300)
+        code, text = run_program(["java", "-cp", JDBC, f"{CLUSTER_TESTS}/programs/Java.java", cluster[1].port, "postgres"], 300)
         equal((0, expected), (code, text))

@@ -4,7 +4,7 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import SLOW, Cluster, until
-from test_failover import NOT_DONE, UNKNOWN, Books, Client
+from helpers.failover import NOT_DONE, UNKNOWN, Books, Client
 
 JOBS, COUNTERS, PRIORITIES = 30, 10, 3
 SCHEMA = f"""

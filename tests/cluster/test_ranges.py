@@ -8,7 +8,7 @@ import time
 
 from cairntest.check import equal, say, test, within
 from cairntest.processes import CAIRN, SLOW, Cluster, run_program, until
-from test_basic import page
+from helpers.nodes import page
 
 FIRST_TABLE = 101
 

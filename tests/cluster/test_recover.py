@@ -7,8 +7,8 @@ from cairntest.check import equal, fails, skip, test, within
 from cairntest.etcd_tools import Http, b64
 from cairntest.processes import CAIRN, CAIRND, TABLES, Cluster, run_program, temporary_directory, until
 from cairntest.secure import secure_cluster
-from test_feed import NOW, brief, messages_of, run_feed
-from test_join import make_table, value
+from helpers.feeds import NOW, brief, messages_of, run_feed
+from helpers.statements import make_table, value
 
 
 def execute(node, sql):

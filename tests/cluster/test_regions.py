@@ -7,7 +7,7 @@ from pathlib import Path
 from cairntest import pgwire
 from cairntest.check import equal, fails, soak, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, run_program, until
-from test_basic import metric
+from helpers.nodes import metric
 
 STALE_COUNT = "SELECT count(*) FROM t AS OF SYSTEM TIME follower_read_timestamp()"
 

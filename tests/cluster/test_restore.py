@@ -13,6 +13,7 @@ import time
 from cairntest.check import equal, fails, needs_linux, say, soak
 from cairntest.postgres import Postgres
 from cairntest.processes import SLOW, Cluster, run_program, spawn, temporary_directory
+from helpers.clients import client
 
 MEGABYTES = int(os.environ.get("CLUSTER_RESTORE_MB", "0"))
 ORDERS = MEGABYTES * 1000  # of about 1,000 bytes
@@ -47,11 +48,6 @@ def checksum(lines):
         count += 1
         total += int.from_bytes(hashlib.sha256(line).digest()[:8], "big")
     return count, f"{total % 2 ** 64:016x}"
-
-
-def client(name, server, *words):
-    options = ["-Xq", "-v", "ON_ERROR_STOP=1"] if name == "psql" else []
-    return [name, "-h", "127.0.0.1", "-p", str(server.port), "-U", "cairn", "-d", "cairn", *options, *words]
 
 
 def timed(what, command):

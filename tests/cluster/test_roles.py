@@ -7,14 +7,7 @@ from cairntest import pgwire
 from cairntest.check import equal, test, within
 from cairntest.postgres import program
 from cairntest.processes import Cluster, until
-
-
-def error_of(action, *args, **options):
-    try:
-        action(*args, **options)
-    except pgwire.PgError as error:
-        return error
-    return None
+from helpers.statements import error_of
 
 
 def state_of(action, *args, **options):

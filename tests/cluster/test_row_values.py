@@ -4,20 +4,13 @@ import struct
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
+from helpers.statements import error_of, sqlstate_of
 
 SCHEMA = """CREATE TABLE t (a int, x text, words tsvector); INSERT INTO t VALUES (1, 'one');
     CREATE FUNCTION pair(OUT x int, OUT y int) LANGUAGE sql AS 'SELECT 1, 2';
     CREATE FUNCTION one() RETURNS t LANGUAGE sql AS 'TABLE t';
     CREATE FUNCTION plus(int, int) RETURNS int LANGUAGE sql STRICT AS 'SELECT $1 + $2';
     CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'"""
-
-
-def error_of(run, *arguments):
-    try:
-        run(*arguments)
-    except pgwire.PgError as error:
-        return error
-    raise AssertionError(f"{arguments} succeeded")
 
 
 @test
@@ -36,11 +29,11 @@ def text_never_poses_as_a_row():
                 "ALTER TABLE t ALTER a SET DEFAULT (pair()).y",
                 "DO 'DECLARE r record; BEGIN SELECT pair() INTO r; END'",
                 "DO $$BEGIN EXECUTE 'SELECT to_json($1)' USING pair(); END$$"]:
-            equal("0A000", error_of(sql.run, statement).sqlstate, statement)
+            equal("0A000", sqlstate_of(sql.run, statement), statement)
         sql.prepare("row", "SELECT pair()")
         binary = pgwire.message(b"B", b"\0row\0" + struct.pack("!4H", 0, 0, 1, 1))
         sql.send(binary + pgwire.message(b"S"))
-        equal("0A000", error_of(sql._answers, None).sqlstate)
+        equal("0A000", sqlstate_of(sql._answers, None))
 
 
 @test
@@ -51,7 +44,7 @@ def gist_is_an_inverted_index_and_only_for_a_tsvector():
         equal(['substituting access method "gin" for "gist"'], [notice["M"] for notice in sql.notices])
         equal("CREATE INDEX i ON public.t USING gin (words)", sql.query("SELECT pg_get_indexdef('i'::regclass)").value)
         for columns in "a", "words, a", "x gist_trgm_ops":
-            equal("0A000", error_of(sql.run, f"CREATE INDEX ON t USING gist ({columns})").sqlstate, columns)
+            equal("0A000", sqlstate_of(sql.run, f"CREATE INDEX ON t USING gist ({columns})"), columns)
 
 
 @test
@@ -85,7 +78,7 @@ def an_aggregate_follows_a_function_that_another_node_replaces():
         equal("9", user.execute("total").value)
         for arguments, more in ("*", ""), ("int, int", ""), ("int[]", ""), ("int", ", COMBINEFUNC = plus"):
             statement = f"CREATE AGGREGATE g({arguments}) (SFUNC = plus, STYPE = int{more})"
-            equal("0A000", error_of(admin.run, statement).sqlstate, statement)
+            equal("0A000", sqlstate_of(admin.run, statement), statement)
 
 
 @test
@@ -93,4 +86,4 @@ def the_where_clause_of_copy_refuses_a_whole_row():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         sql.run(SCHEMA)
         for condition in "t IS NULL", "t::text <> ''", "to_jsonb(t) ? 'a'", "(SELECT to_jsonb(t)) ? 'a'":
-            equal("0A000", error_of(sql.run, f"COPY t FROM STDIN WHERE {condition}").sqlstate, condition)
+            equal("0A000", sqlstate_of(sql.run, f"COPY t FROM STDIN WHERE {condition}"), condition)

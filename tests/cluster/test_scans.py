@@ -6,7 +6,7 @@ import threading
 from cairntest.check import equal, skip, slow, test, within
 from cairntest.pgwire import PgError
 from cairntest.processes import CAIRND, Cluster, run_program
-from test_basic import metric
+from helpers.nodes import metric
 
 ROWS = 12000
 KINDS = 40

@@ -11,6 +11,7 @@ from cairntest.check import equal, needs, test, within
 from cairntest.ports import free_ports
 from cairntest.processes import CAIRN, CAIRND, temporary_directory, until
 from cairntest.secure import SecureCluster, run
+from helpers.tls import new_ca, psql
 
 
 @functools.cache
@@ -28,16 +29,6 @@ def shared():
 def finish():
     if shared.cache_info().currsize:
         shared().stop()
-
-
-def psql(connection, sql="SELECT current_user", status=0):
-    return run("psql", "-XAtwq", "-c", sql, connection, status=status).strip()
-
-
-def new_ca():
-    directory = temporary_directory()
-    run(CAIRN, "cert", "ca", f"--certs={directory}")
-    return directory
 
 
 @test

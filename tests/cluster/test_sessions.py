@@ -4,6 +4,7 @@ import struct
 from cairntest.check import equal, fails, test, within
 from cairntest.pgwire import fields_of, message
 from cairntest.processes import Cluster, until
+from helpers.wire import exchange, query
 
 _cluster = None
 
@@ -29,21 +30,6 @@ def pid_of(client):
 
 def activity(client, pid, columns):
     return client.query(f"SELECT concat_ws('|', {columns}) FROM pg_stat_activity WHERE pid = {pid}").value
-
-
-def query(text):
-    return message(b"Q", text + b"\0")
-
-
-def exchange(client, data=b""):
-    """The bodies of the replies by type, up to ReadyForQuery or a fatal error."""
-    replies = {}
-    if data:
-        client.send(data)
-    while b"Z" not in replies and b"SFATAL" not in replies.get(b"E", b""):
-        kind, body = client.receive()
-        replies.setdefault(kind, bytearray()).extend(body)
-    return {kind: bytes(body) for kind, body in replies.items()}
 
 
 def ending(client, data=b""):

@@ -6,8 +6,8 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, say, slow, test
 from cairntest.processes import SLOW, Cluster, until
-from test_bad_input import MIB, Ballast, disk_full, unharmed
-from test_basic import metric
+from helpers.full_disk import MIB, Ballast, disk_full, unharmed
+from helpers.nodes import metric
 
 RETENTION_S = 20
 

@@ -1,12 +1,12 @@
 """Many clients with large rows: the node stays within its memory, and an administrator can still end their sessions."""
 import contextlib
-import re
 import select
 import sys
 
 from cairntest import pgwire
 from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import SLOW, Cluster, until
+from helpers.nodes import peak_mb
 
 FIRST_TABLE = 101
 TIMEOUT_S = 300
@@ -48,11 +48,6 @@ def an_administrator_ends_the_sessions_that_have_used_up_the_memory():
                     if user == "app":
                         equal("9000000", sql.query(large).value)
                 equal("9000000", other.query(large).value)
-
-
-def peak_mb(node):
-    with open(f"/proc/{node.process.pid}/status") as status:
-        return int(re.search(r"VmHWM:\s*(\d+)", status.read()).group(1)) // 1024
 
 
 @slow

@@ -3,15 +3,14 @@ import contextlib
 import os
 import platform
 import subprocess
-import threading
 import time
 
-from cairntest import pgwire
 from cairntest.check import equal, say, skip, slow, test, within
 from cairntest.processes import SLOW, Cluster, until
-from test_basic import page
+from helpers.clients import CLUSTER_TESTS
+from helpers.faulty_disk import Writer
+from helpers.nodes import leader_of_everything, page
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 STALLED_MS, SLOW_MS = 3_600_000, 700
 
 
@@ -22,7 +21,7 @@ def cluster_with_faulty_disks():
     cluster = Cluster()
     library = os.path.join(cluster.directory, "slow_disk.so")
     subprocess.run([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
-                    os.path.join(HERE, "slow_disk.c")], check=True)
+                    os.path.join(CLUSTER_TESTS, "slow_disk.c")], check=True)
     for node in cluster.nodes:
         node.start(env={**os.environ, "LD_PRELOAD": library, "SLOW_DISK": f"{node.data}.delay",
                         "LOOP_SYNCS": f"{node.data}.loop"})
@@ -35,45 +34,6 @@ def cluster_with_faulty_disks():
 def delay_syncs(node, milliseconds):
     with open(f"{node.data}.delay", "wb") as file:
         file.truncate(milliseconds)
-
-
-class Writer(threading.Thread):
-    """Inserts rows through one node, and notes when each acknowledged one was sent and answered."""
-
-    def __init__(self, node, pause_s=0.005):
-        super().__init__(daemon=True)
-        self.pause_s = pause_s
-        self.node, self.acknowledged, self.stopping = node, [], threading.Event()
-        self.start()
-
-    def run(self):
-        row = self.node.number * 1_000_000
-        while not self.stopping.wait(0.005):
-            with contextlib.suppress(pgwire.PgError, pgwire.Lost), self.node.connect() as connection:
-                while not self.stopping.wait(self.pause_s):
-                    row, sent = row + 1, time.monotonic()
-                    connection.query(f"INSERT INTO t VALUES ({row}, 'x')")
-                    self.acknowledged.append((row, sent, time.monotonic()))
-
-    def await_commit(self, since):
-        """Seconds from `since` until a row that was sent after it was acknowledged."""
-        return until(f"a commit through node {self.node.number}",
-                     lambda: next((answered - since for _, sent, answered in self.acknowledged if sent > since), None))
-
-    def stop(self):
-        self.stopping.set()
-        self.join()
-        return {row for row, _, _ in self.acknowledged}
-
-
-def leader_of_everything(cluster):
-    def find():
-        leaders = {row["leader"] for row in cluster.status_table(1)}
-        return len(leaders) == 1 and "-" not in leaders and cluster[int(leaders.pop())]
-    home = cluster.clock_leader().number
-    for row in cluster.status_table(1):  # sooner than the nodes would do it themselves
-        cluster.cairn("range", "transfer", row["range"], str(home))
-    return until("one node leads every group", find, every_s=0.2)
 
 
 def fail_over(delay_ms):

@@ -4,27 +4,18 @@ Verdicts rest on processor time and on the order of events, so a busy machine do
 """
 import contextlib
 import os
-import re
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import limit_cases
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, skip, soak, test, within
+from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.etcd_tools import Http
 from cairntest.processes import SLOW, Cluster, until
+from helpers.nodes import check_iterations, loop_cpu_ms, metric
 
 SAMPLE = ("a_join_of_64_tables", "an_in_list_of_50000_values", "regular_expressions_on_long_texts")
 PATIENCE_S = 600
-
-
-def metric(node, name):
-    with contextlib.closing(Http(node.port)) as http:
-        return float(re.search(rf"(?m)^{name} (\S+)", http.ask("GET", "/metrics")[1].decode()).group(1))
-
-
-def loop_cpu_ms(node):
-    return 1000 * metric(node, "cairn_loop_iteration_cpu_seconds_sum")
 
 
 class Bystander(threading.Thread):
@@ -43,15 +34,6 @@ class Bystander(threading.Thread):
                 self.answers += 1
         except (AssertionError, pgwire.PgError, pgwire.Lost, pgwire.Late) as problem:
             self.problem = problem
-
-
-def check_iterations(node, cpu_ms_max):
-    longest_ms = metric(node, "cairn_loop_longest_iteration_cpu_milliseconds")
-    total_ms = loop_cpu_ms(node)
-    say(f"longest iteration: {longest_ms:.0f} ms of {total_ms:.0f} ms")
-    # Work that is not sliced takes most of the total on any machine. Only `make bench-limits` insists on milliseconds.
-    limit_ms = max(cpu_ms_max * SLOW, 0 if os.environ.get("CLUSTER_STRICT") else total_ms / 4)
-    assert longest_ms <= limit_ms, f"an iteration took {longest_ms:.0f} of {total_ms:.0f} ms of processor time"
 
 
 @contextlib.contextmanager

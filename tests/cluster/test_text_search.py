@@ -1,9 +1,9 @@
 """Text search where PostgreSQL has no answer to record: feature levels, feeds, backups, and limits."""
 from cairntest.check import equal, test
 from cairntest.processes import Cluster, temporary_directory
-from test_backup import cairn
-from test_enums import sqlstate_of
-from test_feed import brief, run_feed
+from helpers.feeds import brief, run_feed
+from helpers.nodes import cairn
+from helpers.statements import sqlstate_of
 
 
 @test

@@ -9,9 +9,9 @@ from cairntest import pgwire
 from cairntest.check import equal, soak, test, within
 from cairntest.ports import free_ports, is_listening
 from cairntest.processes import Cluster, spawn, temporary_directory, until
-from test_backup import cairn
-from test_enums import sqlstate_of
-from test_feed import brief, run_feed
+from helpers.feeds import brief, run_feed
+from helpers.nodes import cairn
+from helpers.statements import sqlstate_of
 
 _cluster = None
 

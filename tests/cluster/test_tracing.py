@@ -14,7 +14,7 @@ from cairntest import collector
 from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.pgwire import bind, message
 from cairntest.processes import CAIRND, Cluster, run_program, temporary_directory, until
-from test_sessions import exchange, query
+from helpers.wire import exchange, query
 
 
 @functools.lru_cache(None)

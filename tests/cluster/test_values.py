@@ -4,9 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster, temporary_directory, until
-from test_backup import cairn
-from test_enums import sqlstate_of
-from test_feed import brief, run_feed
+from helpers.feeds import brief, run_feed
+from helpers.nodes import cairn
+from helpers.statements import sqlstate_of
 
 SLOW_HASH = "crypt(n::text, '$2a$12$abcdefghijklmnopqrstuu')"
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from cairntest.check import equal, fails, needs_linux, say, skip, slow, test, within
 from cairntest.processes import Cluster, temporary_directory, until
-from test_backup import cairn
+from helpers.nodes import cairn
 
 DAY_S = 86400
 
