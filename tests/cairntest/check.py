@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import SkipTest
 
@@ -17,6 +18,7 @@ _result_path = os.environ.pop("CAIRN_RESULT", None)
 # When the script's share of `make soak MINUTES=` ends (tests/harness/soak.py).
 _deadline = float(os.environ.pop("CAIRN_DEADLINE", 0))
 _tests = []
+_verdicts = []  # "ok", "FAIL" or "skip", for each test so far
 after_each = []  # functions that run when a test has ended
 failures = []  # the names of the tests that have failed so far
 
@@ -150,25 +152,58 @@ def rerun_command(name):
     return f"{'' if is_bare else 'make programs && '}{script} {name.split()[0]}"
 
 
-def attempt(name, function):
-    """Runs one test and prints its verdict, with the text that it returns, if any. Returns that verdict."""
-    print(f"run  {name}", flush=True)
-    start, verdict, notes = time.monotonic(), "ok", []
+def print_whole(text):
+    """Prints with one write, so that the output of concurrent tests does not mix."""
+    print(f"{text}\n", end="", flush=True)
+
+
+def attempt(name, function, is_quiet=False, spent_s=0):
+    """Runs one test, and counts and prints its verdict, with the text that it returns, if any.
+
+    A quiet test prints nothing if it passes. spent_s is the time of work that was done for it beforehand."""
+    if not is_quiet:
+        print_whole(f"run  {name}")
+    start, verdict, notes = time.monotonic() - spent_s, "ok", []
     try:
         said = function()
         notes = [said] if said and isinstance(said, str) else []
     except SkipTest as reason:
-        print(f"skipped: {name} ({reason})")
+        print_whole(f"skipped: {name} ({reason})")
         verdict = "skip"
     except Exception as problem:  # whatever it is, it is this test's verdict, and the others follow
         is_summarized = not problem.__context__ and "\n".join(summarize(problem)[1:]).endswith(str(problem))
-        print(*traceback.format_tb(problem.__traceback__) if is_summarized else [traceback.format_exc()], sep="", end="")
+        details = "".join(traceback.format_tb(problem.__traceback__)) if is_summarized else traceback.format_exc()
+        print_whole(details.removesuffix("\n"))
         verdict, notes = "FAIL", [*summarize(problem), f"again: {rerun_command(name)}"]
         failures.append(name)
     for clean_up in after_each:
         clean_up()
-    print(f"{verdict:<4} {name} ({time.monotonic() - start:.1f} s)", *notes, sep="\n     ", flush=True)
-    return verdict
+    _verdicts.append(verdict)
+    if verdict == "FAIL" or not is_quiet:
+        print_whole("\n     ".join([f"{verdict:<4} {name} ({time.monotonic() - start:.1f} s)", *notes]))
+
+
+def attempt_each(tests, workers=1, is_quiet=False):
+    """Runs (name, function) pairs, so many at a time. None starts after the deadline."""
+    def attempt_in_time(pair):
+        if is_late():
+            return False
+        attempt(*pair, is_quiet)
+        return True
+
+    with ThreadPoolExecutor(workers) as pool:
+        each = pool.map if workers > 1 else map  # only the main thread is interrupted by Ctrl-C
+        leave_out(len(tests) - sum(each(attempt_in_time, tests)))
+
+
+def leave_out(count):
+    """Counts tests that the deadline kept from starting."""
+    _verdicts.extend(["skip"] * say_left_out(count))
+
+
+def exit_with_totals():
+    """Ends the program with the totals of all attempts."""
+    sys.exit(report(_verdicts.count("ok"), _verdicts.count("FAIL"), _verdicts.count("skip")))
 
 
 def run(tests, after=lambda index, is_last: None):
@@ -178,14 +213,13 @@ def run(tests, after=lambda index, is_last: None):
     if "--list" in sys.argv:
         print(*(name for name, _ in tests), sep="\n")
         sys.exit(0)
-    verdicts = []
     for index, (name, function) in enumerate(tests):
-        verdicts.append(attempt(name, function))
+        attempt(name, function)
         is_last = index + 1 == len(tests) or is_late()
         after(index, is_last)
         if is_last:
-            break
-    sys.exit(report(verdicts.count("ok"), verdicts.count("FAIL"), verdicts.count("skip") + say_left_out(len(tests) - len(verdicts))))
+            leave_out(len(tests) - index - 1)
+            exit_with_totals()
 
 
 def arguments():
