@@ -1,5 +1,5 @@
 /* fuzz_transport.h - feeds arbitrary bytes to every parser of the transports, and aborts if one of
- * their properties does not hold. Used by test_transport_fuzz.c and by libFuzzer (../fuzz). */
+ * their properties does not hold. Used by test_transport_fuzz.c and by libFuzzer (make fuzz). */
 #ifndef CAIRN_FUZZ_TRANSPORT_H
 #define CAIRN_FUZZ_TRANSPORT_H
 
