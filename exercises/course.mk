@@ -25,7 +25,6 @@ $(PROJECT_GOALS):
 
 ## learn | make film STAGE=6 REQUEST=COMMIT | follow one request through your nodes (TEST=, SEED=, TIME=, NAME=; AT=: debug an event)
 .PHONY: film
-BARE_GOALS += film
 ifneq ($(CH),)
 film: grade # which makes the film of a chapter's failure
 else
@@ -86,4 +85,4 @@ site:
 	@CAIRN_BUILD=$(B) python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live) --repo-url="$(REPO_URL)"
 
 .PHONY: $(EXERCISES) $(PROJECT_GOALS) own-test warmup challenge handout autograder model site
-BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) own-test warmup challenge handout autograder site
+COURSE_GOALS := $(EXERCISES) $(PROJECT_GOALS) film own-test warmup challenge handout autograder site
