@@ -11,6 +11,9 @@ LIBCAIRN_SRC  := $(wildcard final/client/*.c) $(patsubst %,lib/%.c,arena budget 
                  $(patsubst %,build/gen/16-etcd/%.pb-c.c,etcd_mvcc etcd_rpc)
 LIBCAIRN_OBJ  := $(LIBCAIRN_SRC:%.c=$(B)/pic/%.o)
 
+# It is built with the programs, so that `sudo make install` has nothing left to compile.
+programs: $(if $(VARIANT),,$(if $(wildcard final/client/cairn.h),$(B)/$(LIBCAIRN)))
+
 $(B)/$(LIBCAIRN): $(LIBCAIRN_OBJ)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@.tmp $^ $(CACHE_LIBS) $$($(DEPS) pkg-config --libs libcrypto libnghttp2 libprotobuf-c libssl libxxhash) -pthread && mv $@.tmp $@
