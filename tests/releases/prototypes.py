@@ -5,6 +5,7 @@ from pathlib import Path
 import cfile
 
 FOLDERS = ("lib", "chapters", "final", "exercises/project/host")
+WITHDRAWN = "rest_server.h"  # deleted: the last release called these wrappers only in their own test
 # Declarations and inline definitions start in the first column.
 DECLARATION = re.compile(r"^(?!typedef)(\w[\w *]*[ *\n])([a-z]\w*)\((?!\*)", re.MULTILINE)
 NOT_PART_OF_TYPE = re.compile(r"\b(static|inline|extern|MUST_CHECK)\b")
@@ -38,7 +39,8 @@ def declared(header: Path) -> set[str]:
 def public_headers(root: Path) -> dict[tuple[bool, str], Path]:
     """Headers are included by name alone. Those of the companion project may repeat the database's names."""
     return {(folder.startswith("exercises"), path.name): path
-            for folder in FOLDERS for path in root.glob(f"{folder}/**/*.h") if is_public(path)}
+            for folder in FOLDERS for path in root.glob(f"{folder}/**/*.h")
+            if is_public(path) and path.name != WITHDRAWN}
 
 
 def lost(released: Path, current: Path) -> list[str]:
