@@ -6,7 +6,17 @@
 #include "mvcc_commands.h"
 #include "rpc.h"
 #include "txn_internal.h"
+#include "txn_locks.h"
 #include "txn_own.h"
+
+/* The flags of txn.h, txn_locks.h and txn_filter.h share one word. Their sum equals their union
+ * only if no two have a bit in common. */
+#define ALL_FLAGS(op)                                                                              \
+    (TXN_FOR_UPDATE op TXN_IMMEDIATE op TXN_KEEP op TXN_LOOSE op TXN_WAS_MISSING op TXN_MODE_MASK  \
+         op TXN_RESERVE op TXN_EXISTENCE op TXN_TENTATIVE op TXN_WHILE_LOCKED op TXN_LOCK_MATCHES)
+static_assert(ALL_FLAGS(+) == ALL_FLAGS(|), "two transaction flags overlap");
+static_assert(ALL_FLAGS(|) == (1 << TXN_FILTER_SHIFT) - 1,
+              "the listed flags must fill the bits below the filter's number");
 
 /* Of one filter. Each span is sent with a copy of the program. */
 enum { SPANS_MAX = 256, SENT_BYTES_MAX = 4 * TXN_FILTER_BYTES_MAX };
