@@ -129,7 +129,7 @@ def headers_of(directory):
 
 
 def check_layers():
-    """DESIGN 1.1: a chapter includes lib/ and chapters with a lower or equal number, by plain name."""
+    """A chapter includes lib/ and chapters with a lower or equal number, by plain name."""
     home = {name: d for d in CODE_DIRS for name in headers_of(d)}
     for path in LOOKED_AT:
         visible = visible_dirs(path)

@@ -1,8 +1,8 @@
 /* test_allocator_rests.c - whatever happens to a cluster, the allocator mends it in a bounded
  * number of steps and then leaves it alone.
  *
- * CAIRN_SEEDS=n tries more clusters, CAIRN_SEED=s one. CAIRN_RECORD=1 writes diagrams/sources/placement.tsv
- * anew, from which `make diagrams ONLY=placement` draws the chart. */
+ * CAIRN_SEEDS=n tries more clusters, CAIRN_SEED=s one. CAIRN_RECORD=1 rewrites
+ * diagrams/sources/placement.tsv, from which `make diagrams ONLY=placement` draws the chart. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
