@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "mem.h"
+#include "metrics_internal.h"
 
 enum { STEP_BITS = 3, STEPS = 1 << STEP_BITS, BUCKETS = STEPS * (64 - STEP_BITS + 1) };
 
@@ -25,6 +26,7 @@ enum metric_kind { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM, METRIC_DURATI
 
 struct metric {
     const char *name;
+    const char *labels; /* with their braces, or empty */
     const char *help;
     enum metric_kind kind;
     struct counter counter;
@@ -115,40 +117,45 @@ void metrics_free(struct metrics *metrics) {
 }
 
 static struct metric *metric_register(struct metrics *metrics, const char *name, const char *help,
-                                      enum metric_kind kind) {
+                                      const char *labels, enum metric_kind kind) {
     size_t at = 0;
     while (at < metrics->count && strcmp(metrics->list[at]->name, name) < 0) {
         at++;
     }
-    if (at < metrics->count && strcmp(metrics->list[at]->name, name) == 0) {
+    for (; at < metrics->count && strcmp(metrics->list[at]->name, name) == 0; at++) {
         assert(metrics->list[at]->kind == kind);
-        return metrics->list[at];
+        if (strcmp(metrics->list[at]->labels, labels) == 0) return metrics->list[at];
     }
     MEM_GROW(metrics->list, metrics->count, metrics->capacity);
     memmove(metrics->list + at + 1, metrics->list + at,
             (metrics->count - at) * sizeof(struct metric *));
     metrics->count++;
     struct metric *metric = MEM_NEW(struct metric);
-    *metric = (struct metric){.name = name, .help = help, .kind = kind};
+    *metric = (struct metric){.name = name, .labels = labels, .help = help, .kind = kind};
     if (kind >= METRIC_HISTOGRAM) metric->histogram = histogram_new();
     metrics->list[at] = metric;
     return metric;
 }
 
 struct counter *metrics_counter(struct metrics *metrics, const char *name, const char *help) {
-    return &metric_register(metrics, name, help, METRIC_COUNTER)->counter;
+    return &metric_register(metrics, name, help, "", METRIC_COUNTER)->counter;
+}
+
+struct counter *metrics_labelled_counter(struct metrics *metrics, const char *name,
+                                         const char *help, const char *labels) {
+    return &metric_register(metrics, name, help, labels, METRIC_COUNTER)->counter;
 }
 
 struct counter *metrics_gauge(struct metrics *metrics, const char *name, const char *help) {
-    return &metric_register(metrics, name, help, METRIC_GAUGE)->counter;
+    return &metric_register(metrics, name, help, "", METRIC_GAUGE)->counter;
 }
 
 struct histogram *metrics_histogram(struct metrics *metrics, const char *name, const char *help) {
-    return metric_register(metrics, name, help, METRIC_HISTOGRAM)->histogram;
+    return metric_register(metrics, name, help, "", METRIC_HISTOGRAM)->histogram;
 }
 
 struct histogram *metrics_duration(struct metrics *metrics, const char *name, const char *help) {
-    return metric_register(metrics, name, help, METRIC_DURATION)->histogram;
+    return metric_register(metrics, name, help, "", METRIC_DURATION)->histogram;
 }
 
 /* ---- text ----------------------------------------------------------------------------------- */
@@ -198,10 +205,12 @@ void metrics_render(const struct metrics *metrics, struct buf *out) {
     static const char *const types[] = {"counter", "gauge", "histogram", "histogram"};
     for (size_t i = 0; i < metrics->count; i++) {
         const struct metric *metric = metrics->list[i];
-        render_head(metric->name, metric->help, types[metric->kind], out);
+        if (i == 0 || strcmp(metrics->list[i - 1]->name, metric->name) != 0)
+            render_head(metric->name, metric->help, types[metric->kind], out);
         if (metric->histogram)
             render_histogram(metric, out);
         else
-            buf_printf(out, "%s %" PRIu64 "\n", metric->name, metric->counter.value);
+            buf_printf(out, "%s%s %" PRIu64 "\n", metric->name, metric->labels,
+                       metric->counter.value);
     }
 }

@@ -4,7 +4,8 @@ from pathlib import Path
 
 # A function, any arguments before the name, the name, and the literals of the help text.
 CALL = re.compile(r'(\w+)\((?:[^()";]|\([^()]*\))*"(cairn_\w+)",\s*((?:"(?:[^"\\]|\\.)*"\s*)+)')
-KINDS = {"metrics_counter": "counter", "metrics_histogram": "histogram", "metrics_duration": "histogram"}
+KINDS = {"metrics_counter": "counter", "metrics_labelled_counter": "counter",
+         "metrics_histogram": "histogram", "metrics_duration": "histogram"}
 
 
 def metrics(root: Path = Path()) -> list[tuple[str, str, str]]:

@@ -23,6 +23,10 @@ def insert(node, number):
     run(node, f"INSERT INTO t SELECT g, md5(g::text) FROM generate_series({before + 1}, {before + ROWS}) g")
 
 
+def fallbacks(node, reason):
+    return metric(node, f'cairn_raft_ingest_fallbacks_total{{reason="{reason}"}}')
+
+
 def expect_rows(node, inserts):
     count = inserts * ROWS
     equal(f"{count} {count}", run(node, "SELECT count(*) || ' ' || max(id) FROM t WHERE v = md5(id::text)").value)
@@ -141,6 +145,20 @@ def ingestion_pauses_on_a_slow_disk():
         insert(node, 1)
         equal(ingested, metric(node, INGESTED))
         expect_rows(node, 2)
+        equal(1, fallbacks(node, "slow_disk"))
+
+
+@slow
+def ingestion_goes_on_when_only_building_a_table_is_slow():
+    """The delayed writes stand for a worker that waits for a core."""
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        inject(node, "crawl write */ingest.tmp")
+        for number in range(4):
+            with ingesting(node):
+                insert(node, number)
+        assert is_hit(node)
+        equal(0, fallbacks(node, "slow_disk"))
 
 
 @test
@@ -165,6 +183,7 @@ def a_node_without_hard_links_warns_once_and_stops_ingesting():
         expect_rows(node, 3)
         equal(1, node.log_text().count("ingestion failed"))
         within(node.log_text(), "using the memtable until restart", "hard link")
+        equal(3, fallbacks(node, "error"))
 
 
 @slow
@@ -176,6 +195,7 @@ def a_node_that_may_open_few_files_does_not_ingest():
         insert(node, 0)
         equal(0, metric(node, INGESTED))
         expect_rows(node, 1)
+        equal(1, fallbacks(node, "file_limit"))
 
 
 @slow

@@ -4,6 +4,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "metrics.h"
+#include "metrics_internal.h"
 #include "prng.h"
 
 TEST("1", 0, a_name_registered_twice_is_one_metric) {
@@ -132,6 +133,16 @@ TEST("3", 0, durations_are_recorded_in_nanoseconds_and_shown_in_seconds) {
                                         "t_seconds_bucket{le=\"0.002097151\"} 2\n",
                                         "t_seconds_bucket{le=\"34.359738367\"} 2\n",
                                         "t_seconds_sum 60.002097151\nt_seconds_count 3\n"};
+    assert_lines(metrics, lines, ARRAY_LEN(lines));
+    metrics_free(metrics);
+}
+
+TEST("3", 0, counters_that_differ_in_a_label_share_their_help_and_type) {
+    struct metrics *metrics = metrics_new();
+    counter_add(metrics_labelled_counter(metrics, "c", "Help.", "{k=\"a\"}"), 1);
+    counter_add(metrics_labelled_counter(metrics, "c", "Help.", "{k=\"b\"}"), 2);
+    counter_add(metrics_labelled_counter(metrics, "c", "Help.", "{k=\"b\"}"), 3);
+    static const char *const lines[] = {"# TYPE c counter\nc{k=\"a\"} 1\nc{k=\"b\"} 5\n"};
     assert_lines(metrics, lines, ARRAY_LEN(lines));
     metrics_free(metrics);
 }

@@ -86,13 +86,18 @@ enum status engine_combining_probe(struct engine *base, struct error *error) {
 
 static bool combining_prepare_ingest(struct engine *base) {
     struct error ignored; /* the next write reports it */
-    return below(base)->ops->ingest && hand_down(combining_of(base), &ignored) == STATUS_OK &&
-           below(base)->ops->prepare_ingest(below(base));
+    if (!below(base)->ops->ingest || hand_down(combining_of(base), &ignored) != STATUS_OK)
+        return false;
+    bool is_ready = below(base)->ops->prepare_ingest(below(base));
+    base->ingest_report = below(base)->ingest_report;
+    return is_ready;
 }
 
 static enum status combining_ingest(struct engine *base, struct slice run, size_t *bytes,
                                     struct error *error) {
-    return below(base)->ops->ingest(below(base), run, bytes, error);
+    enum status status = below(base)->ops->ingest(below(base), run, bytes, error);
+    base->ingest_report = below(base)->ingest_report;
+    return status;
 }
 
 /* ---- flushing ------------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "engine.h"
+#include "engine_ingest_internal.h"
 #include "wal.h"
 
 /* Each entry is the function of engine.h with the same name. */
@@ -67,8 +68,9 @@ struct engine_damage {
 /* Embedded first in each engine's own structs. */
 struct engine {
     const struct engine_ops *ops;
-    struct engine_damage damage; /* zero-filled at first */
-    bool is_ingesting;           /* likewise */
+    struct engine_damage damage;        /* zero-filled at first */
+    bool is_ingesting;                  /* likewise */
+    struct ingest_report ingest_report; /* set by prepare_ingest and ingest */
     /* Set by engine.c if it must end ENGINE_SAME_PREFIX seeks at their prefix; otherwise NULL. */
     const struct engine_prefix *seek_prefix;
 };

@@ -31,6 +31,7 @@ struct slice engine_ingest_find_run(struct slice writes) {
 
 bool engine_ingest_begin(struct engine *engine) {
     assert(!engine->is_ingesting);
+    engine->ingest_report = (struct ingest_report){.fallback = INGEST_UNAVAILABLE};
     engine->is_ingesting = engine->ops->ingest && engine->ops->prepare_ingest(engine);
     return engine->is_ingesting;
 }
@@ -42,4 +43,9 @@ enum status engine_ingest(struct engine *engine, struct slice run, size_t *bytes
     assert(engine->is_ingesting && run.len > 0);
     *bytes = 0;
     return engine->ops->ingest(engine, run, bytes, error);
+}
+
+struct ingest_report engine_ingest_report(const struct engine *engine) {
+    assert(!engine->is_ingesting);
+    return engine->ingest_report;
 }

@@ -1,8 +1,8 @@
 /* replica_ingest.c - finds the runs in the turn's batch, and hands them to a worker. */
 #include <assert.h>
 
-#include "engine_ingest.h"
 #include "feature_level.h"
+#include "metrics_internal.h"
 #include "replica_internal.h"
 #include "threshold.h"
 
@@ -11,20 +11,23 @@
 #define PAUSE_NS (60 * NS_PER_S)
 
 /* An ingestion holds up all groups for several syncs, so the memtable is better on a slow disk.
- * Fast ingestions make up for an occasional slow one. */
-static void pause_if_slow(struct apply_ingestion *ingestion, uint64_t now_ns) {
-    uint64_t total_ns = ingestion->excess_ns + (now_ns - ingestion->started_ns);
+ * Fast ingestions make up for an occasional slow one. Building the table does not count: if CPU
+ * time is short, the memtable costs even more. */
+static void pause_if_slow(struct apply_ingestion *ingestion, uint64_t sync_ns, uint64_t now_ns) {
+    uint64_t total_ns = ingestion->excess_ns + sync_ns;
     ingestion->excess_ns = total_ns > EXPECTED_NS ? total_ns - EXPECTED_NS : 0;
     if (ingestion->excess_ns < EXCESS_MAX_NS) return;
     ingestion->excess_ns = 0;
     ingestion->paused_until_ns = now_ns + PAUSE_NS;
+    ingestion->pause_reason = INGEST_SLOW_DISK;
 }
 
 static void pause_after_error(struct apply_ingestion *ingestion, struct env *env) {
-    ingestion->is_enabled = ingestion->status != STATUS_UNSUPPORTED;
-    ingestion->paused_until_ns = env_now_ns(env) + PAUSE_NS;
+    bool is_transient = ingestion->status != STATUS_UNSUPPORTED;
+    ingestion->paused_until_ns = is_transient ? env_now_ns(env) + PAUSE_NS : UINT64_MAX;
+    ingestion->pause_reason = INGEST_ERROR;
     log_warn(env_log(env), "replica", "ingestion failed; using the memtable %s error=\"%s\"",
-             ingestion->is_enabled ? "for a minute" : "until restart", ingestion->error.message);
+             is_transient ? "for a minute" : "until restart", ingestion->error.message);
 }
 
 static void ingest_run(void *arg) {
@@ -40,8 +43,13 @@ static void on_ingested(void *arg) {
     assert(ingestion->taken_bytes <= ingestion->run.len);
     assert(set->written_bytes + ingestion->run.len == ingestion->ordinary_end);
     engine_ingest_end(set->options.engine);
-    pause_if_slow(ingestion, env_now_ns(set->env));
-    if (ingestion->status != STATUS_OK) pause_after_error(ingestion, set->env);
+    struct ingest_report report = engine_ingest_report(set->options.engine);
+    pause_if_slow(ingestion, report.sync_ns, env_now_ns(set->env));
+    if (ingestion->status != STATUS_OK) {
+        pause_after_error(ingestion, set->env);
+        report.fallback = INGEST_ERROR;
+    }
+    if (ingestion->taken_bytes == 0) counter_add(ingestion->fallbacks[report.fallback], 1);
     counter_add(ingestion->ingested_bytes, ingestion->taken_bytes);
     set->written_bytes += ingestion->taken_bytes;
     if (ingestion->taken_bytes > 0) ingestion->ordinary_end = set->written_bytes;
@@ -49,12 +57,24 @@ static void on_ingested(void *arg) {
     env_post(set->env, &set->again_task);
 }
 
+static const char *const fallback_labels[INGEST_FALLBACK_COUNT] = {
+    [INGEST_UNAVAILABLE] = "{reason=\"unavailable\"}",
+    [INGEST_OVERLAP] = "{reason=\"overlap\"}",
+    [INGEST_LEVEL0] = "{reason=\"level0\"}",
+    [INGEST_FILE_LIMIT] = "{reason=\"file_limit\"}",
+    [INGEST_SLOW_DISK] = "{reason=\"slow_disk\"}",
+    [INGEST_ERROR] = "{reason=\"error\"}"};
+
 void replica_ingest_enable(struct replica_set *set) {
     set->ingestion.is_enabled = true;
     set->ingestion.work = (struct env_work){.run = ingest_run, .done = on_ingested, .arg = set};
     set->ingestion.ingested_bytes =
         metrics_counter(set->options.metrics, "cairn_raft_ingested_bytes_total",
                         "Bytes of sorted writes that bypassed the memtable.");
+    for (size_t i = 0; i < INGEST_FALLBACK_COUNT; i++)
+        set->ingestion.fallbacks[i] = metrics_labelled_counter(
+            set->options.metrics, "cairn_raft_ingest_fallbacks_total",
+            "Sorted runs that were not ingested, by reason.", fallback_labels[i]);
 }
 
 /* A simulation lowers both minimums to the same value, so that only the keys count. */
@@ -70,19 +90,29 @@ static bool holds_data(struct slice run) {
     return write_batch_next(&run, &first) && slice_compare(first.key, REPLICA_LOCAL_KEYS_END) >= 0;
 }
 
+/* If the run cannot be ingested now, counts the reason. */
+static bool try_begin(struct replica_set *set) {
+    enum ingest_fallback reason = set->ingestion.pause_reason;
+    if (env_now_ns(set->env) >= set->ingestion.paused_until_ns) {
+        if (engine_ingest_begin(set->options.engine)) return true;
+        reason = engine_ingest_report(set->options.engine).fallback;
+    }
+    counter_add(set->ingestion.fallbacks[reason], 1);
+    return false;
+}
+
 enum status replica_ingest_next(struct replica_set *set, struct slice *rest) {
     struct apply_ingestion *ingestion = &set->ingestion;
     assert(set->written_bytes + rest->len == set->batch->bytes.len);
-    if (!ingestion->is_enabled || env_now_ns(set->env) < ingestion->paused_until_ns ||
+    if (!ingestion->is_enabled ||
         !feature_enabled(log_store_features(set->options.log), FEATURE_LEVEL_6))
         return STATUS_OK;
     if (ingestion->ordinary_end <= set->written_bytes) {
         struct slice run = find_run(set->env, *rest);
         size_t before_bytes = (size_t)(run.data - rest->data);
         ingestion->ordinary_end = set->written_bytes + (before_bytes > 0 ? before_bytes : run.len);
-        if (before_bytes == 0 && holds_data(run) && engine_ingest_begin(set->options.engine)) {
+        if (before_bytes == 0 && holds_data(run) && try_begin(set)) {
             threshold_note(set->env, THRESHOLD_INGEST_RUN);
-            ingestion->started_ns = env_now_ns(set->env);
             buf_append_slice(&ingestion->run, run); /* the batch may grow and move meanwhile */
             /* All groups wait for this work, so it must not queue behind a flush. */
             env_work_submit(set->env, LANE_READ, &ingestion->work);

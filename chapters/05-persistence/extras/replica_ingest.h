@@ -14,6 +14,7 @@
 #define CAIRN_REPLICA_INGEST_H
 
 #include "buf.h"
+#include "engine_ingest_internal.h"
 #include "env.h"
 #include "metrics.h"
 
@@ -21,11 +22,12 @@ struct replica_set;
 
 struct apply_ingestion {
     bool is_enabled;
-    struct counter *ingested_bytes;
+    struct counter *ingested_bytes, *fallbacks[INGEST_FALLBACK_COUNT];
     size_t ordinary_end; /* the batch has nothing more to ingest below this offset */
     struct buf run;      /* the worker's copy; empty unless it is at work */
     struct env_work work;
-    uint64_t started_ns, excess_ns, paused_until_ns; /* see pause_if_slow */
+    uint64_t excess_ns, paused_until_ns; /* see pause_if_slow */
+    enum ingest_fallback pause_reason;
     size_t taken_bytes;
     enum status status;
     struct error error;
