@@ -20,10 +20,12 @@ else
 endif
 
 ## bench | make bench-capacity | the CPU time of a transaction on 1, 3, 6 and 9 real nodes, to check the model; ten minutes (TPCC_DIR=: also TPC-C)
+## bench | make bench-capacity EMULATE=1 | the throughput of 1, 3, 6 and 9 saturated nodes, on emulated machines; ten minutes
 .PHONY: bench-capacity
+CAPACITY_PARTS := $(if $(filter 1,$(EMULATE)),scale-out,capacity capacity-tpcc)
 TOOLS.bench-capacity := final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
 bench-capacity: $(FINAL_BINS)
-	@BUILD=$(B) tests/python -u final/bench/peers.py --parts capacity capacity-tpcc --print $(ARGS)
+	@BUILD=$(B) tests/python -u final/bench/peers.py --parts $(CAPACITY_PARTS) --print $(ARGS)
 
 ## bench | make bench-etcd | puts, reads and watchers on three nodes, compared with etcd; two minutes
 TOOLS.bench-etcd := final/bench/etcd-deps

@@ -30,6 +30,7 @@ import publish
 import queries
 import ranges
 import recorded
+import scale_out
 import search
 import sustained
 import tpcc
@@ -153,6 +154,7 @@ PUBLISHED_PARTS = {
     "backup": Part([partial(backups, ONE_NODE, partial(backup.run_cairn, nodes=1)),
                     partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
                     partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB", ROUNDS),
+    "scale-out": Part([scale_out.run], "a new cluster each time, and runs of {capacity_seconds} s", ROUNDS),
 }
 PARTS = PUBLISHED_PARTS | {
     "sysbench": steady_sql(DURATIONS, workloads.sysbench),

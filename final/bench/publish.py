@@ -25,6 +25,7 @@ README, CHART = "README.md", "diagrams/bench-summary.svg"
 LESSON = "chapters/17-operations/capacity.md"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
 TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
+SCALING, SCALING_TITLE = "diagrams/bench-scale-out.svg", "Throughput of emulated nodes, as a multiple of one node's"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
 NOISE = 1.2  # ratios below this do not repeat
 
@@ -185,6 +186,41 @@ def timeline(series: dict[str, str]) -> str:
     return "\n".join([*lines, "</svg>", ""])
 
 
+def speedups(record: Record, part: str, measure: str) -> dict[int, float]:
+    """The rate of each size of cluster, as a multiple of one node's."""
+    rates = numbers(lookup(record, Row(part, measure, measure))[1])
+    return {int(column.split()[1]): rate / rates[ONE_NODE] for column, rate in rates.items() if ONE_NODE in rates}
+
+
+def speedup_rows(record: Record) -> list[dict[str, str]]:
+    rows = []
+    for name in "read", "write":
+        emulated, model = speedups(record, "scale-out", f"{name}s per second"), speedups(record, "model", name)
+        for source, factors in ("model", model), ("emulated", emulated):
+            cells = {f"{nodes} nodes": f"{factors[nodes]:.1f}" for nodes in emulated if nodes > 1 and nodes in model}
+            rows.append({"multiple of one node's rate": f"{name}, {source}"} | cells)
+    return rows
+
+
+def scaling_chart(record: Record) -> str:
+    left, bottom, step_x, step_y, sizes = 40, 240, 46, 22, (1, 3, 6, 9)
+    curves = [("linear", "slategray", {nodes: float(nodes) for nodes in sizes}),
+              ("reads", "royalblue", speedups(record, "scale-out", "reads per second")),
+              ("writes", "seagreen", speedups(record, "scale-out", "writes per second"))]
+    lines = [*svg_head(SCALING_TITLE, 550, bottom + 28),
+             f'<path d="M{left} 36V{bottom}h{step_x * sizes[-1]}" fill="none" stroke="slategray"/>']
+    for size in sizes:
+        lines += [f'<text x="{left - 6}" y="{bottom - step_y * size + 4}" text-anchor="end">{size}</text>',
+                  f'<text x="{left + step_x * size}" y="{bottom + 16}" text-anchor="middle">'
+                  f'{size} {"node" if size == 1 else "nodes"}</text>']
+    for name, colour, factors in curves:
+        points = [(left + step_x * nodes, round(bottom - step_y * factor)) for nodes, factor in factors.items()]
+        lines += [f'<polyline points="{" ".join(f"{x},{y}" for x, y in points)}" fill="none" stroke="{colour}"/>',
+                  *(f'<circle cx="{x}" cy="{y}" r="3" fill="{colour}"/>' for x, y in points),
+                  *(f'<text x="{x + 8}" y="{y + 4}">{name}</text>' for x, y in points[-1:])]
+    return "\n".join([*lines, "</svg>", ""])
+
+
 def chart(record: Record) -> str:
     colours = {ONE_NODE: "lightblue", THREE_NODES: "palegreen"}
     bars = {lookup(record, row)[0].removesuffix(", s").removesuffix(", ms").replace(" per second", ""):
@@ -224,18 +260,22 @@ def files(record: Record, root: Path) -> dict[str, str]:
     """What the generated files must contain, by path."""
     model = [each(record["model"], record["calibration"])
              for each in (model_report.rates, model_report.caption) if "model" in record]
+    speedup = [table(speedup_rows(record))]
     blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
-    blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": []}
+    blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": [], "scale-out": []}
     charts = {CHART: chart(record)}
     if "sustained" in record:
         charts[TIMELINE] = timeline(record["sustained"]["series"])
         blocks["sustained"] = [table(all_rows(record, "sustained")), f"![{TIMELINE_TITLE}](../../{TIMELINE})"]
+    if "scale-out" in record:
+        charts[SCALING] = scaling_chart(record)
+        blocks["scale-out"] = [table(all_rows(record, "scale-out")), f"![{SCALING_TITLE}](../../{SCALING})"]
     for part, paragraphs in blocks.items():
         paragraphs.insert(1, method_report.caption(record, part))
     blocks |= {"runs": method_report.paragraphs(record),
                "summary": [table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})", details(record)]}
     return {PAGE: with_blocks((root / PAGE).read_text(), blocks), **charts,
-            LESSON: with_blocks((root / LESSON).read_text(), {"model": model}),
+            LESSON: with_blocks((root / LESSON).read_text(), {"model": model, "scale-out": speedup}),
             README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
 
 

@@ -274,13 +274,13 @@ class Cluster:
             threading.Thread(target=stir, args=(self.port, len(self.nodes), self.stirring), daemon=True).start()
         return self
 
-    def add(self):
+    def add(self, **options):
         """One more node, which joins and serves."""
         number = len(self.nodes) + 1
         node = Node(self, number, os.path.join(self.directory, f"n{number}"))
         node.joins = True
         self.nodes.append(node)
-        return node.start().await_serving()
+        return node.start(**options).await_serving()
 
     def kill_all(self):
         if self.stirring is not None:

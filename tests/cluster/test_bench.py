@@ -128,6 +128,13 @@ def the_capacity_benchmark_counts_the_work_of_each_node():
 
 
 @slow
+def the_scale_out_benchmark_slows_its_nodes_and_finds_all_updates():
+    text = script("peers.py", "--parts", "scale-out", "--nodes", "1", "3", "--rounds=1", *ONE_SECOND)
+    for name in "reads", "writes":
+        assert re.search(rf"^{name} per second +[\d,]+ +[\d,]+$", text, re.MULTILINE), text
+
+
+@slow
 def tpcc_is_reported_as_not_run_without_its_checkout():
     code, text = run_program([sys.executable, "-B", f"{ROOT}/final/bench/peers.py", "--parts=tpcc"],
                              env=os.environ | {"TPCC_DIR": ""})
