@@ -19,7 +19,7 @@ static uint64_t field(const struct raft_decision *decision, char initial) {
     }
 }
 
-void raft_decision_text(const struct raft_decision *decision, struct buf *out) {
+void raft_decision_format(const struct raft_decision *decision, bool pre_vote, struct buf *out) {
     static const char *const sentences[] = {
 #define RAFT_DECISION_TEXT(name, sentence) sentence,
         RAFT_DECISION_LIST(RAFT_DECISION_TEXT)
@@ -32,9 +32,16 @@ void raft_decision_text(const struct raft_decision *decision, struct buf *out) {
         at += plain;
         if (*at != '{') break;
         char initial = strncmp(at, "{theirs}", 8) == 0 ? 'h' : at[1];
-        buf_printf(out, "%" PRIu64, field(decision, initial));
+        if (initial == 'r')
+            buf_append_string(out, pre_vote ? "pre-vote request" : "vote request");
+        else
+            buf_printf(out, "%" PRIu64, field(decision, initial));
         at = strchr(at, '}') + 1;
     }
+}
+
+void raft_decision_text(const struct raft_decision *decision, struct buf *out) {
+    raft_decision_format(decision, false, out);
 }
 
 void raft_tell_listener(const struct raft *raft, enum raft_decision_type type, uint64_t peer,

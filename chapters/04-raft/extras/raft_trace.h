@@ -11,7 +11,7 @@
 #include "buf.h"
 
 /* A name, and what the node does and why. {peer}, {term}, {theirs} and {ours} are the fields of the
- * decision; times are in milliseconds. */
+ * decision; times are in milliseconds. {request} is "vote request" or "pre-vote request". */
 #define RAFT_DECISION_LIST(X)                                                                      \
     /* Election. */                                                                                \
     X(STANDS, "starts an election in term {term}: no heartbeat for {ours} ms")                     \
@@ -20,12 +20,11 @@
     X(HEARS_OF_A_NEWER_TERM, "steps down: node {peer} is in term {theirs}")                        \
     X(VOTES, "votes for node {peer} in term {term}")                                               \
     X(VOTE_TERM_IS_OLD,                                                                            \
-      "rejects node {peer}'s vote request: it is for term {theirs}, and term {ours} has begun")    \
-    X(VOTE_IS_GIVEN,                                                                               \
-      "rejects node {peer}'s vote request: in term {term} it voted for node {ours}")               \
-    X(VOTE_LOG_IS_OLDER, "rejects node {peer}'s vote request: the candidate's log is older (last " \
+      "rejects node {peer}'s {request}: it is for term {theirs}, and term {ours} has begun")       \
+    X(VOTE_IS_GIVEN, "rejects node {peer}'s {request}: in term {term} it voted for node {ours}")   \
+    X(VOTE_LOG_IS_OLDER, "rejects node {peer}'s {request}: the candidate's log is older (last "    \
                          "term {theirs}, ours {ours})")                                            \
-    X(VOTE_LOG_IS_SHORTER, "rejects node {peer}'s vote request: the candidate's log is shorter "   \
+    X(VOTE_LOG_IS_SHORTER, "rejects node {peer}'s {request}: the candidate's log is shorter "      \
                            "(last entry {theirs}, ours {ours})")                                   \
     /* Replication. */                                                                             \
     X(APPEND_TERM_IS_OLD,                                                                          \
@@ -43,9 +42,9 @@
     X(NOBODY_WOULD_VOTE, "loses the pre-vote: a majority rejected it")                             \
     X(WOULD_VOTE, "grants node {peer} a pre-vote")                                                 \
     X(VOTE_LEADER_IS_ALIVE,                                                                        \
-      "rejects node {peer}'s vote request: it heard from leader {theirs} {ours} ms ago")           \
-    X(VOTE_LEADS_ITSELF, "rejects node {peer}'s vote request: it is the leader and has a quorum")  \
-    X(VOTE_JUST_STARTED, "rejects node {peer}'s vote request: it started only {ours} ms ago, and " \
+      "rejects node {peer}'s {request}: it heard from leader {theirs} {ours} ms ago")              \
+    X(VOTE_LEADS_ITSELF, "rejects node {peer}'s {request}: it is the leader and has a quorum")     \
+    X(VOTE_JUST_STARTED, "rejects node {peer}'s {request}: it started only {ours} ms ago, and "    \
                          "may have heard from a leader before that")                               \
     X(STANDS_DOWN, "steps down: no reply from a majority for {ours} ms")                           \
     /* Reads and snapshots. */                                                                     \
@@ -88,5 +87,7 @@ typedef void (*raft_listener)(void *arg, const struct raft_decision *decision);
 
 /* Appends "node 2 votes for node 1 in term 3", without a line's end. */
 void raft_decision_text(const struct raft_decision *decision, struct buf *out);
+/* The same, for a caller that knows whether the decision answers a pre-vote request. */
+void raft_decision_format(const struct raft_decision *decision, bool pre_vote, struct buf *out);
 
 #endif
