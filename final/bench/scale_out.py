@@ -1,4 +1,4 @@
-"""The throughput of real, saturated nodes, each on an emulated machine of its own (emulation/slow_machine.c).
+"""The throughput of real, saturated nodes, each on an emulated machine of its own (tests/cluster/slow_machine.c).
 
 Rates are for a second of the nodes' slow clocks. final/docs/benchmarks.md states what the emulation leaves out.
 """
@@ -17,6 +17,7 @@ from typing import Iterator
 import peer_servers as servers
 from cairntest import etcd_tools, processes
 from capacity import Client, start_clients
+from engines import ROOT
 from model_workloads import SHARDS
 from peer_servers import Samples, Server, number
 from ranges import first_number
@@ -33,7 +34,7 @@ def emulated_cluster(nodes: int) -> Iterator[Server]:
     cluster = processes.Cluster(1, ["--cache=128M", *(["--leaders-apart"] if nodes <= 3 else [])], room=nodes)
     library, slow_from = Path(cluster.directory, "slow_machine.so"), Path(cluster.directory, "slow_from")
     servers.call(os.environ.get("CC") or "cc", "-O2", "-D_GNU_SOURCE", f"-DSLOWDOWN={SLOWDOWN}", "-fPIC", "-shared",
-                 "-o", library, Path(__file__).with_name("emulation") / "slow_machine.c", "-ldl")
+                 "-o", library, f"{ROOT}/tests/cluster/slow_machine.c", "-ldl")
     slow_from.write_bytes(bytes(64))
     env = os.environ | {"LD_PRELOAD": str(library), "SLOW_FROM": str(slow_from)}
     cluster[1].start(env=env)

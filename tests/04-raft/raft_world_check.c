@@ -104,3 +104,16 @@ void world_check_step(struct world *world, struct node *node) {
     node->seen = status;
     world->counts.steps++;
 }
+
+void world_check_reads(struct world *world, struct node *node) {
+    for (size_t i = 0; i < node->update.read_count; i++) {
+        for (size_t j = 0; j < world->read_count; j++) {
+            if (world->reads[j].id != node->update.reads[i].read_id) continue;
+            CHECK_RULE(world, node->update.reads[i].index >= world->reads[j].least_index,
+                       "a read misses an entry that was committed before it arrived");
+            world->reads[j] = world->reads[--world->read_count];
+            world->counts.reads++;
+            break;
+        }
+    }
+}

@@ -116,6 +116,8 @@ struct world {
 void world_violation(const struct world *world, const char *condition, const char *file, int line);
 /* After a step of the node: invariants 1 to 4 and 6, and what is committed is put on record. */
 void world_check_step(struct world *world, struct node *node);
+/* A read sees all that was committed anywhere when it was asked for. */
+void world_check_reads(struct world *world, struct node *node);
 bool world_same_entry(const struct raft_entry *a, const struct raft_entry *b);
 
 /* raft_world_members.c. The first is the part of world_check_step that is about members. */

@@ -1,5 +1,5 @@
 /* test_sim_regions.c - nine nodes in three regions: latencies, stability, evacuation and the loss
- * of a region. The figures that it prints are those of final/docs/regions.md. */
+ * of a region. The figures that it prints are those of final/docs/benchmarks.md. */
 #include <stdio.h>
 #include <stdlib.h>
 

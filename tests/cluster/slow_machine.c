@@ -1,5 +1,5 @@
 /* slow_machine.c - preloaded into a node (LD_PRELOAD), runs it in slow motion, so that many
- * saturated nodes fit on a few cores. scale_out.py compiles it, and defines SLOWDOWN.
+ * saturated nodes fit on a few cores. final/bench/scale_out.py compiles it and sets SLOWDOWN.
  *
  * The event loop sleeps until each iteration has taken SLOWDOWN times its CPU time. The node's
  * clocks slow down by the same factor, so its heartbeats and timeouts keep their proportion to its
