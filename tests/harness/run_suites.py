@@ -2,8 +2,9 @@
 """Runs suites and scripts side by side; the last line is "N passed, N failed[, N skipped]".
 
 Suites keep the cores busy. Beside them run the scripts that start clusters and mostly wait, each with ports of its
-own, and one of the other scripts at a time. Those marked @alone wait until all others have ended. So do those of a
-soak, except for the ones with ports of their own when there is a time budget. The longest jobs start first.
+own (more of them while the cores are idle), and one of the other scripts at a time. Those marked @alone wait until all
+others have ended. So do those of a soak, except for the ones with ports of their own when there is a time budget.
+The longest jobs start first.
 
 A verdict comes from exit statuses and from the counts that a suite writes into $CAIRN_RESULT, never
 from reading output. A suite that writes no counts, that ran fewer tests than it registered, that
@@ -30,7 +31,7 @@ import sys
 import tempfile
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 
 sys.dont_write_bytecode = True
 import soak  # noqa: E402
@@ -43,8 +44,9 @@ PROGRESS_S = float(os.environ.get("CAIRN_PROGRESS", "20"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 TOTALS = re.compile(r"\d+ passed, \d+ failed(, \d+ skipped)?")  # of a job, whose first line has them already
 OPEN_FILES = 1024
-CORES = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-PORTS_EACH, INDEPENDENT_AT_ONCE = 600, min(2 * CORES, 10)
+CPUS = os.sched_getaffinity(0) if hasattr(os, "sched_getaffinity") else range(os.cpu_count() or 1)
+CORES = len(CPUS)
+PORTS_EACH, INDEPENDENT_AT_ONCE, INDEPENDENT_IF_IDLE = 600, min(2 * CORES, 10), min(4 * CORES, 10)
 PORT_BLOCKS = [*range(26000, 32000, PORTS_EACH), *range(10000, 19000, PORTS_EACH)]
 
 
@@ -334,19 +336,42 @@ def port_block():
         time.sleep(1)
 
 
+def idle_s():
+    """How long our cores have been idle or waiting for a disk, in total. Only Linux reports it; elsewhere it stays 0."""
+    if not os.path.exists("/proc/stat"):
+        return 0
+    with open("/proc/stat", encoding="ascii") as file:
+        rows = re.findall(r"(?m)^cpu(\d+) \d+ \d+ \d+ (\d+) (\d+)", file.read())
+    return sum(int(idle) + int(iowait) for cpu, idle, iowait in rows if int(cpu) in CPUS) / os.sysconf("SC_CLK_TCK")
+
+
+def wait_for_room(started):
+    """Returns when another job with ports may start. Nodes that are starved of CPU miss their deadlines, so each job
+    beyond the usual number needs a second in which the cores were a quarter idle."""
+    while len(running := [future for future in started if not future.done()]) >= INDEPENDENT_AT_ONCE:
+        idle_before_s = idle_s()
+        wait(running, timeout=1, return_when=FIRST_COMPLETED)
+        if len(running) < INDEPENDENT_IF_IDLE and idle_s() - idle_before_s > CORES / 4:
+            return
+
+
 def run_side_by_side(jobs, one):
     """Calls one(job, more environment) for each job, in the order that the top of this file describes."""
     alone = [job for job in jobs if "alone" in job.flags]
+    together = [job for job in jobs if job not in alone]
 
     def with_ports(job):
         with port_block() as ports:
             one(job, {"CLUSTER_PORTS": ports})
 
-    with ThreadPoolExecutor(CORES) as suites, ThreadPoolExecutor(INDEPENDENT_AT_ONCE) as independent, \
+    with ThreadPoolExecutor(CORES) as suites, ThreadPoolExecutor(INDEPENDENT_IF_IDLE) as independent, \
             ThreadPoolExecutor(1) as serial:
-        started = [independent.submit(with_ports, job) if job.has_ports else
-                   (suites if job.is_suite else serial).submit(one, job, {}) for job in jobs if job not in alone]
-    for future in started:
+        queued = [(suites if job.is_suite else serial).submit(one, job, {}) for job in together if not job.has_ports]
+        started = []
+        for job in (job for job in together if job.has_ports):
+            wait_for_room(started)
+            started.append(independent.submit(with_ports, job))
+    for future in queued + started:
         future.result()
     for job in alone:
         one(job, {})
