@@ -149,11 +149,22 @@ def ingestion_pauses_on_a_slow_disk():
 
 
 @slow
-def ingestion_goes_on_when_only_building_a_table_is_slow():
-    """The delayed writes stand for a worker that waits for a core."""
+def ingestion_pauses_on_a_disk_that_is_slow_only_for_the_data_of_a_table():
     with faulty_cluster(nodes=1) as cluster:
         node = cluster[1]
-        inject(node, "crawl write */ingest.tmp")
+        inject(node, "crawl sync */ingest.tmp")
+        for number in range(4):
+            insert(node, number)
+        assert fallbacks(node, "slow_disk") > 0
+        expect_rows(node, 4)
+
+
+@slow
+def ingestion_goes_on_when_only_building_a_table_is_slow():
+    """The delayed link stands for a worker that waits for a core."""
+    with faulty_cluster(nodes=1) as cluster:
+        node = cluster[1]
+        inject(node, "crawl link */ingest.keep")
         for number in range(4):
             with ingesting(node):
                 insert(node, number)

@@ -17,7 +17,7 @@ enum ingest_fallback {
 
 struct ingest_report {
     enum ingest_fallback fallback; /* meaningful if nothing was ingested */
-    uint64_t sync_ns;              /* the time for adding the table, without building it */
+    uint64_t sync_ns;              /* for syncing and adding the table, not for building it */
 };
 
 /* On the loop, after engine_ingest_begin has returned false, or after engine_ingest_end. */
