@@ -7,10 +7,12 @@
 #include "env_uv.h"
 
 #if defined(__SANITIZE_THREAD__)
-/* RocksDB is not built with ThreadSanitizer, which therefore does not see how its threads agree. */
+/* RocksDB is not built with ThreadSanitizer, which therefore does not see how its threads agree.
+ * Only RocksDB calls Snappy, to fill the blocks that those threads share. */
 const char *__tsan_default_suppressions(void);
 const char *__tsan_default_suppressions(void) {
-    return "race:librocksdb.so\nmutex:librocksdb.so\ncalled_from_lib:librocksdb.so\n";
+    return "race:librocksdb.so\nrace:libsnappy.so\nmutex:librocksdb.so\ncalled_from_lib:librocksdb."
+           "so\n";
 }
 #endif
 

@@ -150,6 +150,7 @@ TEST("4", 2, backup_whose_engine_is_behind_gets_its_writes_again) {
     side_stop(&p.b);
     p.b.busy_percent = 50;
     side_start(&p.b, p.address_a, true);
+    fixture_run_for(&p.f, NS_PER_MS); /* after a slow restart, the primary drops its backup */
     fixture_run(&p.f, backup_follows, &p.a);
     for (int i = 0; i < 4; i++)
         assert_status(STATUS_OK, put(&p, &p.a, (char[]){(char)('a' + i), 0}, "1"));

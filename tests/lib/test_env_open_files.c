@@ -21,6 +21,7 @@ static struct rlimit current = {256, RLIM_INFINITY};
 
 UNINSTRUMENTED int getrlimit(resource_id resource, struct rlimit *limit) {
     *limit = resource == RLIMIT_NOFILE ? current : (struct rlimit){RLIM_INFINITY, RLIM_INFINITY};
+    if (resource == RLIMIT_STACK) limit->rlim_cur = 8 << 20; /* ThreadSanitizer needs a limit */
     return 0;
 }
 
