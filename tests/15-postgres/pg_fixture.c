@@ -50,7 +50,8 @@ void pg_fixture_run(struct pg_fixture *fixture, bool (*until)(void *arg), void *
     if (until(arg)) return;
     fixture->until = until;
     fixture->until_arg = arg;
-    env_timer_start(fixture->env, &fixture->guard, env_now_ns(fixture->env) + 8 * NS_PER_S);
+    uint64_t patience_ns = harness_patience_ms() * NS_PER_MS;
+    env_timer_start(fixture->env, &fixture->guard, env_now_ns(fixture->env) + patience_ns);
     env_run(fixture->env);
     env_timer_stop(&fixture->guard);
     fixture->until = NULL;
