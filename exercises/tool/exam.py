@@ -285,7 +285,7 @@ def has_passed():
 
 
 def cluster(given):
-    """Prints how `make run` is to be called for MINE=exam. The rows of an LSM tree pass through the memtable of part 1."""
+    """Prints the settings of `make run` for MINE=exam. The rows of an LSM tree pass through the memtable of part 1."""
     if not has_passed():
         raise Trouble("your files of the examination have not passed as they are now: make exam")
     engine = given.get("ENGINE") or "lsm"
