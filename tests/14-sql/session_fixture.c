@@ -150,4 +150,10 @@ struct sql_prepared *prepare(struct client *client, const char *name, const char
     return prepared;
 }
 
+void client_stop_heartbeats(struct client *client) {
+    struct txn_manager *manager = client->session->context.server->options.txns;
+    manager->options.heartbeat_interval_ns = 3600 * NS_PER_S;
+    env_timer_stop(&manager->heartbeat);
+}
+
 void client_lose_locks(struct client *client) { txn_release_locks(client->session->context.txn); }

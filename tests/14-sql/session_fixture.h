@@ -43,6 +43,8 @@ const char *run(struct client *client, const char *script);
 
 /* The leader drops the row locks of the client's open transaction, as after a failover. */
 void client_lose_locks(struct client *client);
+/* For tests that count commands while locks are held: their heartbeats are commands too. */
+void client_stop_heartbeats(struct client *client);
 
 /* NULL: it failed, and the printer has the error. */
 struct sql_prepared *prepare(struct client *client, const char *name, const char *text);

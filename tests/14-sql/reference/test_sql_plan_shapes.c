@@ -109,6 +109,7 @@ static void fill_lines(struct client *client) {
 
 SQL_TEST("8", 0, one_request_locks_many_spans_but_not_the_gaps) {
     fill_lines(client);
+    client_stop_heartbeats(client);
     query_succeeds(client, "BEGIN");
     assert_int_equal(
         1, requests(client, "SELECT p FROM line WHERE p IN (1, 3, 5) FOR UPDATE", "1 3 3 5"));

@@ -16,6 +16,7 @@ static void begin(struct client *client) {
                 "CREATE TABLE child (t int REFERENCES t);"
                 "INSERT INTO t VALUES (1, 1, 0), (2, 1, 0); INSERT INTO child VALUES (1)");
     run(client, "UPDATE t SET v = 0");
+    client_stop_heartbeats(client);
     run(client, "BEGIN ISOLATION LEVEL READ COMMITTED");
 }
 
