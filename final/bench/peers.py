@@ -41,7 +41,7 @@ from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
 from peer_servers import Samples, Server
 from peer_workloads import Steps
 
-SCALE, ROUNDS, RUN_S, CAPACITY_S, QUEUE_S = 10, 3, 5, 10, 30
+SCALE, ROUNDS, RUN_S, CAPACITY_S, QUEUE_S = 10, 3, 15, 10, 60
 TOLERANCE = 0.15  # a figure repeats if most of its rounds are this close to their median
 CAPACITY_NODES = [1, 3, 6, 9]
 STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/cluster/limit_cases.py
