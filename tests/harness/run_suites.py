@@ -44,6 +44,7 @@ PROGRESS_S = float(os.environ.get("CAIRN_PROGRESS", "20"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 TOTALS = re.compile(r"\d+ passed, \d+ failed(, \d+ skipped)?")  # of a job, whose first line has them already
 OPEN_FILES = 1024
+LONG_RUN_S = 90
 CPUS = os.sched_getaffinity(0) if hasattr(os, "sched_getaffinity") else range(os.cpu_count() or 1)
 CORES = len(CPUS)
 PORTS_EACH, INDEPENDENT_AT_ONCE, INDEPENDENT_IF_IDLE = 600, min(2 * CORES, 10), min(4 * CORES, 10)
@@ -418,9 +419,11 @@ def main():
     done = threading.Event()
     progress = threading.Thread(target=tally.show_progress, args=(runner.share_done, done), daemon=True)
     if options.progress:
-        if options.tiers != "soak" and expected_s(jobs) > 90:
+        if options.tiers != "soak" and expected_s(jobs) > LONG_RUN_S:
             announce_duration(jobs)
         progress.start()
+    if expected_s(jobs) > LONG_RUN_S and any(job.has_ports for job in jobs):
+        os.sync()  # while the kernel writes out a fresh build, a node's fsync can take more than a second
     run_side_by_side(jobs, runner.one)
     done.set()
     if progress.is_alive():
