@@ -107,7 +107,7 @@ static void on_signal(int number) {
     errno = saved_errno;
 }
 
-/* A signal interrupts the editor's read, and no other system call. */
+/* A signal interrupts system calls only while a line is edited. */
 static void set_reading(bool is_reading) {
     struct sigaction action = {.sa_handler = on_signal,
                                .sa_flags = SA_NODEFER | (is_reading ? 0 : SA_RESTART)};
@@ -215,6 +215,7 @@ static bool edit(struct buf *line) {
     enter_editing_mode();
     const wchar_t *keys = el_wgets(editor.edit_line, &count);
     set_reading(false);
+    clearerr(editor.screen); /* a signal may have interrupted the echo */
     for (int i = 0; keys != NULL && i < count - 1; i++)
         append_key(line, keys[i]);
     if (keys != NULL && count > 0) return true;
