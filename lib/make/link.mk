@@ -18,12 +18,11 @@ $(foreach c,$(CHAPTERS_WITH_NODE),\
   $(if $(call needed,$(c)/node),\
     $(eval $(call program,$(c)/node,$(call node_objects,$(c)),$(call upto,PKG_LIBS,$(c))))))
 
-# WHOLE is every layer and final/. PRODUCT leaves out the website's cluster and the chapters' demo/ folders, except
-# for the line editor and the statement reader, which `cairn` shares with the chapters' prompts.
+# WHOLE is every layer and final/. PRODUCT leaves out the website's cluster and the chapters' demo/ folders.
+# PROMPT_OBJ is the line editor and the statement reader, which `cairn` shares with the chapters' prompts.
 WHOLE       := $(FINAL_OBJ) $(call upto,OBJ,$(TOP))
-DEMO_OBJ    := $(call upto,DEMO,$(TOP))
-PROMPT_OBJ  := $(filter %/terminal.o %/line_editor.o %/cli_statement.o,$(DEMO_OBJ))
-PRODUCT     := $(PROMPT_OBJ) $(filter-out $(DEMO_OBJ) $(B)/obj/final/live/%,$(WHOLE))
+PRODUCT     := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
+PROMPT_OBJ  := $(filter $(B)/obj/chapters/00-start/editor/% $(B)/obj/chapters/13-queries/reader/%,$(WHOLE))
 CLIENT_ONLY := $(PROMPT_OBJ) $(B)/obj/final/chaos/% $(B)/obj/final/cli/% $(B)/obj/final/client/%
 
 LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)

@@ -266,7 +266,7 @@ EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
 EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
 # The line editor polls its terminal, which env does not manage.
-EXEMPT["poll"] += ("chapters/00-start/demo/terminal.c",)
+EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c",)
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 
