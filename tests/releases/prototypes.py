@@ -5,7 +5,6 @@ from pathlib import Path
 import cfile
 
 FOLDERS = ("lib", "chapters", "final", "exercises/project/host")
-WITHDRAWN = "rest_server.h"  # deleted: the last release called these wrappers only in their own test
 # Declarations and inline definitions start in the first column.
 DECLARATION = re.compile(r"^(?!typedef)(\w[\w *]*[ *\n])([a-z]\w*)\((?!\*)", re.MULTILINE)
 NOT_PART_OF_TYPE = re.compile(r"\b(static|inline|extern|MUST_CHECK)\b")
@@ -39,8 +38,7 @@ def declared(header: Path) -> set[str]:
 def public_headers(root: Path) -> dict[tuple[bool, str], Path]:
     """Headers are included by name alone. Those of the companion project may repeat the database's names."""
     return {(folder.startswith("exercises"), path.name): path
-            for folder in FOLDERS for path in root.glob(f"{folder}/**/*.h")
-            if is_public(path) and path.name != WITHDRAWN}
+            for folder in FOLDERS for path in root.glob(f"{folder}/**/*.h") if is_public(path)}
 
 
 def lost(released: Path, current: Path) -> list[str]:
