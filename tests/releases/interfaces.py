@@ -1,8 +1,8 @@
 #!/usr/bin/env tests/python
 """The names that releases have offered to programs, and whether the tree still has them all.
 
-    interfaces.py            prints each name of interfaces.txt that is gone, and each prototype of the last release's
-                             public headers that is gone or has changed (`make lint` runs this)
+    interfaces.py            prints each name of interfaces.txt that is gone, and each prototype in a public header of a
+                             release from 0.9 on that is gone or has changed (`make lint` runs this)
     interfaces.py COMMIT     appends the names that this release has added
 
 final/docs/contributing.md says what is offered. Behaviour and the fields of structs are not compared.
@@ -22,6 +22,7 @@ import prototypes
 from prototypes import is_public
 
 LIST = Path("tests/releases/interfaces.txt")
+FIRST_FROZEN = "97ca20d2"  # the first release whose prototypes are compared
 FLAG = r'\{"([a-z][\w-]*)",'  # the start of a row of commands, flags or their abbreviations
 Names = set[tuple[str, str]]  # kind and name
 
@@ -96,8 +97,7 @@ def tree_of(release: str, *patterns: str) -> Iterator[Path]:
         yield Path(folder)
 
 
-def lost_prototypes() -> list[str]:
-    release = re.findall(r"^# Added by (\w+)", LIST.read_text(), re.MULTILINE)[-1]
+def lost_prototypes(release: str) -> list[str]:
     if subprocess.run(["git", "cat-file", "-e", release], stderr=subprocess.DEVNULL).returncode != 0:
         print(f"skipped: prototypes, because the git history lacks release {release}", file=sys.stderr)
         return []
@@ -124,5 +124,7 @@ if __name__ == "__main__":
         today = offered(Path()) | {("exercise", name) for name in all_functions(Path())}
         for kind, name in sorted(listed() - today):
             print(f"{kind} {name}")
-        for prototype in lost_prototypes():
+        releases = re.findall(r"^# Added by (\w+)", LIST.read_text(), re.MULTILINE)
+        frozen = releases[releases.index(FIRST_FROZEN):]
+        for prototype in sorted({prototype for release in frozen for prototype in lost_prototypes(release)}):
             print(prototype)

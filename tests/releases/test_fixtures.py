@@ -2,13 +2,13 @@
 from cairntest.check import equal, test, within
 from cairntest.processes import until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NEWEST,
-                      cairn, check_keys, cluster_of, expected, fingerprint, for_later_releases, levels, run_checks,
-                      unpack)
+                      RELEASE_0_10, cairn, check_keys, cluster_of, expected, fingerprint, for_later_releases, levels,
+                      run_checks, unpack)
 from stored_json import check_documents
 
 
 @for_later_releases
-def directories_of_level_n_open_on_every_engine_and_stay_at_that_level(release, level):
+def directories_of_release_n_open_on_every_engine_and_stay_at_its_level(release, level):
     for layout, (engine, nodes) in LAYOUTS.items():
         directory = unpack(release, layout)
         if engine == "mem":  # the only one that needs its flag; a start without it leaves this file of RocksDB behind
@@ -23,7 +23,7 @@ def directories_of_level_n_open_on_every_engine_and_stay_at_that_level(release, 
 
 
 @for_later_releases
-def a_cluster_of_level_n_is_upgraded(release, level):
+def a_cluster_of_release_n_is_upgraded(release, level):
     with cluster_of("", directory=unpack(release, "three")) as cluster:
         until("the nodes know their new addresses", lambda: levels(cluster) == [(NEWEST, level, level)] * 3)
         if level == NEWEST:
@@ -43,7 +43,7 @@ def a_cluster_of_level_n_is_upgraded(release, level):
 @test
 def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
     """Each new function would make the stored calls ambiguous, or match them better."""
-    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7:
+    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10:
         with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
             cairn(cluster, 0, "cluster", "upgrade")
             with cluster[1].connect(database="diary") as sql:
@@ -53,7 +53,7 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
                     equal("0", sql.query(f"INSERT INTO {table} (id) VALUES (99) RETURNING edits").value)
                 if release != LEVEL_3:
                     equal("300", sql.query("SELECT best()").value)
-                if release in (LEVEL_6, LEVEL_7):
+                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10):
                     sql.run("""CREATE FUNCTION own.sqrt(int, int DEFAULT 0) RETURNS int RETURN 0;
                         CREATE FUNCTION first_of(int[]) RETURNS int RETURN 0""")
                     equal([("104", "213")], sql.query("SELECT stored, own.bound_root(4) FROM own.both_roots").rows)
@@ -62,7 +62,7 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
 
 
 @for_later_releases
-def a_backup_of_level_n_restores_whole(release, level):
+def a_backup_of_release_n_restores_whole(release, level):
     with cluster_of("", 1) as cluster:
         cairn(cluster, 0, "restore", f"--from={FIXTURES / release / 'backup'}")
         equal([(NEWEST,) * 3], levels(cluster))

@@ -56,7 +56,7 @@ def roll(cluster, bank, releases, after_each=lambda: None):
 
 
 @functools.partial(for_later_releases, register=with_binaries)
-def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer(release, level):
+def three_nodes_of_release_n_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer(release, level):
     def change_a_key_and_try_to_upgrade():
         with cluster[1].connect() as sql:  # a sorted run, which is ingested from level 6 on
             rows = int(sql.query("SELECT count(*) FROM loaded").value)
@@ -107,7 +107,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
 
 
 @functools.partial(for_later_releases, register=with_binaries)
-def the_binary_of_level_n_reads_what_this_build_wrote_at_that_level(release, level):
+def the_binary_of_release_n_reads_what_this_build_wrote_at_its_level(release, level):
     with cluster_of(release, 1) as cluster:
         node = replace(cluster[1], NEW)
         run_script(release, "make.sql", node)
@@ -119,7 +119,7 @@ def the_binary_of_level_n_reads_what_this_build_wrote_at_that_level(release, lev
 
 
 @functools.partial(for_later_releases, register=with_binaries)
-def random_jsonb_of_level_n_reads_as_the_full_parser_reads_it(release, _level):
+def random_jsonb_of_release_n_reads_as_the_full_parser_reads_it(release, _level):
     with cluster_of(release, 1) as cluster:
         store_documents(cluster[1])
         check_documents(replace(cluster[1], NEW))
