@@ -156,11 +156,25 @@ TEST("0.1", 0, a_missing_key_loads_as_zero) {
     close_store();
 }
 
+TEST("0.1", 0, a_loaded_reply_does_not_point_into_freed_memory) {
+    CounterReply reply = COUNTER_REPLY__INIT;
+    open_store();
+    note("a newer program stored sequence 3, total -7, and a field with the unknown number 3");
+    put_raw(KEY, SLICE_LITERAL("\x08\x03\x10\x0d\x18\x01"));
+    assert_ok(counter_load(store.engine, KEY, &reply, &error), &error);
+    assert_reply(0, "the loaded reply", &reply, 3, -7);
+    assert_holds(0, reply.base.n_unknown_fields == 0,
+                 "`out` is a shallow copy of the unpacked message: its `base` still points to the "
+                 "unknown field, which is freed with that message. Copy only sequence and total");
+    close_store();
+}
+
 TEST("0.1", 0, malformed_stored_bytes_are_corrupt) {
     CounterReply reply = COUNTER_REPLY__INIT;
     open_store();
     put_raw(KEY, MALFORMED);
     assert_status(STATUS_CORRUPT, counter_load(store.engine, KEY, &reply, &error));
+    assert_holds(0, error.status == STATUS_CORRUPT, "the error was not filled in with error_set");
     close_store();
 }
 
@@ -256,6 +270,7 @@ TEST("0.3", 2, a_duplicate_is_recognized_from_the_engine_alone) {
     put_reply(counter_name_key(&key, "stones"), 1, 50);
     assert_adds(2, 7, 4, "stones", 5, 30);
     assert_stored(2, "the counter's record", counter_name_key(&key, "stones"), 1, 50);
+    assert_holds(2, store.writes == 0, "a duplicate was written to the engine");
     close_store();
 }
 
@@ -299,6 +314,15 @@ TEST("0.3", 0, a_total_that_would_overflow_is_invalid) {
     assert_refused(0, 7, 2, "high", 1);
     assert_adds(0, 7, 3, "low", INT64_MIN, INT64_MIN);
     assert_refused(0, 7, 4, "low", -1);
+    close_store();
+}
+
+TEST("0.3", 3, the_largest_numbers_are_stored_whole) {
+    open_store();
+    assert_adds(0, UINT64_MAX, 1, "stones", INT64_MIN, INT64_MIN);
+    assert_adds(0, UINT64_MAX, UINT64_MAX, "stones", 1, INT64_MIN + 1);
+    assert_adds(3, UINT64_MAX, UINT64_MAX, "stones", 1, INT64_MIN + 1);
+    assert_refused(3, UINT64_MAX, 1, "stones", INT64_MIN);
     close_store();
 }
 

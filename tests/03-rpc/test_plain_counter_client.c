@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "co.h"
+#include "env_impl.h"
 #include "mem.h"
 #include "property.h"
 #include "rpc_fixture.h"
@@ -28,11 +29,52 @@ static struct {
     struct attempt script[COUNTER_ATTEMPTS];
     size_t attempts;
     bool retries, is_done;
-    bool last_pause_is_endless; /* a pause after attempt COUNTER_ATTEMPTS outlasts the test */
+    uint64_t pause_ns[COUNTER_ATTEMPTS + 1]; /* requested after this many attempts */
     enum status status;
     int64_t total;
     struct error error;
 } world;
+
+/* The env of counter_increment. Its clock advances only by the pauses that the client requests. */
+static struct {
+    struct env env;
+    struct env_core core;
+    uint64_t now_ns;
+} virtual_time;
+
+static uint64_t virtual_now_ns(struct env *env) {
+    (void)env;
+    return virtual_time.now_ns;
+}
+
+static void virtual_random(struct env *env, const char *component, struct prng *out) {
+    (void)env;
+    env_random(world.fixture.env, component, out);
+}
+
+static void virtual_random_bytes(struct env *env, void *out, size_t len) {
+    (void)env;
+    env_random_bytes(world.fixture.env, out, len);
+}
+
+static void open_virtual_time(void) {
+    static const struct env_ops ops = {.now_ns = virtual_now_ns,
+                                       .wall_ns = virtual_now_ns,
+                                       .random = virtual_random,
+                                       .random_bytes = virtual_random_bytes};
+    env_core_init(&virtual_time.core);
+    virtual_time.env = (struct env){&ops, &virtual_time.core, env_log(world.fixture.env)};
+    virtual_time.now_ns = env_now_ns(world.fixture.env);
+}
+
+/* If the client is pausing, records for how long, and ends the pause at once. */
+static void skip_pause(void) {
+    uint64_t deadline_ns = env_core_next_deadline_ns(&virtual_time.core);
+    if (deadline_ns == UINT64_MAX) return;
+    world.pause_ns[world.attempts] += deadline_ns - virtual_time.now_ns;
+    virtual_time.now_ns = deadline_ns;
+    env_core_fire_timers(&virtual_time.core, deadline_ns);
+}
 
 static void on_add(void *arg, struct rpc_call *call, struct slice payload) {
     CounterRequest *request = counter_request__unpack(NULL, payload.len, payload.data);
@@ -55,10 +97,6 @@ static void on_add(void *arg, struct rpc_call *call, struct slice payload) {
          attempt->answer == MALFORMED_ANSWER ? "malformed"
          : attempt->answer == NO_ANSWER      ? "never sent"
                                              : status_name(attempt->answer));
-    if (world.last_pause_is_endless && world.attempts == COUNTER_ATTEMPTS) {
-        note("that was the last attempt, so counter_increment must return without a pause");
-        world.client.backoff_min_ns = world.client.backoff_max_ns = LONG_NS;
-    }
     reply.total = TOTAL;
     error_set(&error, attempt->answer, "as scripted");
     if (attempt->answer == STATUS_OK)
@@ -77,12 +115,12 @@ static void open_world(void) {
     struct rpc_method add = {COUNTER_METHOD__COUNTER_ADD, "add", .on_call = on_add};
     rpc_server_register(world.fixture.server, &add);
     world.coroutines = co_pool_new(world.fixture.env, 1);
-    world.client = (struct counter_client){.env = world.fixture.env,
-                                           .connection = fixture_client(&world.fixture, NULL),
+    open_virtual_time();
+    world.client = (struct counter_client){.connection = fixture_client(&world.fixture, NULL),
                                            .id = CLIENT_ID,
                                            .timeout_ns = LONG_NS,
-                                           .backoff_min_ns = 2,
-                                           .backoff_max_ns = 2};
+                                           .backoff_min_ns = NS_PER_S,
+                                           .backoff_max_ns = 20 * NS_PER_S};
     env_random(world.fixture.env, "counter", &world.client.prng);
     fixture_connect(&world.fixture, world.client.connection);
 }
@@ -92,6 +130,7 @@ static void close_world(void) {
         rpc_reply(world.fixture.held[--world.fixture.held_count], SLICE_EMPTY);
     rpc_client_free(world.client.connection);
     co_pool_free(world.coroutines);
+    env_core_deinit(&virtual_time.core);
     fixture_deinit(&world.fixture);
 }
 
@@ -110,13 +149,19 @@ static void run_client(void *arg) {
     world.is_done = true;
 }
 
-static bool is_done(void *arg) { return *(bool *)arg; }
+static bool is_done(void *arg) {
+    skip_pause();
+    return *(bool *)arg;
+}
 
 static enum status run(bool retries) {
     world.retries = retries;
     world.is_done = false;
     world.attempts = 0;
     world.total = 0;
+    world.error = (struct error){0};
+    world.client.env = retries ? &virtual_time.env : world.fixture.env;
+    memset(world.pause_ns, 0, sizeof(world.pause_ns));
     assert_ok(co_spawn(world.coroutines, run_client, NULL, NULL), NULL);
     fixture_await(&world.fixture, is_done, &world.is_done, "the client's function never returned");
     return world.status;
@@ -156,6 +201,8 @@ TEST("0.5", 0, a_malformed_reply_is_invalid) {
     open_world();
     world.script[0].answer = MALFORMED_ANSWER;
     assert_status(STATUS_INVALID, call());
+    assert_holds(0, world.error.status == STATUS_INVALID,
+                 "the error was not filled in with error_set");
     close_world();
 }
 
@@ -221,35 +268,73 @@ TEST("0.6", 5, a_request_that_is_given_up_uses_up_its_number) {
     close_world();
 }
 
-/* Only lower bounds are checked, which a slow machine cannot break. */
+static void fail_every_attempt(void) {
+    harness_begin_case();
+    note("backoff_min_ns is 1 s, and backoff_max_ns is 20 s");
+    for (size_t i = 0; i < COUNTER_ATTEMPTS; i++)
+        world.script[i].answer = i % 2 ? STATUS_DEADLINE : STATUS_BUSY;
+    assert_status(STATUS_DEADLINE, increment());
+    assert_attempts(COUNTER_ATTEMPTS, world.script[0].sequence);
+}
+
+static uint64_t ceiling_ns(size_t doublings) {
+    uint64_t doubled_ns = world.client.backoff_min_ns << doublings;
+    return doubled_ns < world.client.backoff_max_ns ? doubled_ns : world.client.backoff_max_ns;
+}
+
+static double seconds(uint64_t duration_ns) { return (double)duration_ns / (double)NS_PER_S; }
+
+/* The first pause may already count as one doubling. */
 TEST("0.6", 0, the_pause_between_attempts_grows) {
-    enum { FAILURES = 4 };
     open_world();
-    world.client.backoff_min_ns = 8 * NS_PER_MS;
-    world.client.backoff_max_ns = NS_PER_S;
-    for (size_t i = 0; i < FAILURES; i++)
-        world.script[i].answer = STATUS_BUSY;
-    assert_status(STATUS_OK, increment());
-    for (size_t i = 0; i < FAILURES; i++) {
-        uint64_t pause_ns = world.script[i + 1].arrived_ns - world.script[i].arrived_ns;
-        assert_holds(0, pause_ns >= (world.client.backoff_min_ns << i) / 2,
-                     "the pause after attempt %zu is shorter than half its ceiling", i + 1);
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        prng_seed(&world.client.prng, seed);
+        fail_every_attempt();
+        for (size_t i = 1; i < COUNTER_ATTEMPTS; i++) {
+            assert_holds(0, world.pause_ns[i] >= ceiling_ns(i - 1) / 2,
+                         "the pause after attempt %zu is shorter than half its ceiling: %.2f s, "
+                         "with a ceiling of %.0f s",
+                         i, seconds(world.pause_ns[i]), seconds(ceiling_ns(i - 1)));
+            assert_holds(0, world.pause_ns[i] <= ceiling_ns(i),
+                         "the pause after attempt %zu is longer than its ceiling: %.2f s, with a "
+                         "ceiling of %.0f s",
+                         i, seconds(world.pause_ns[i]), seconds(ceiling_ns(i - 1)));
+        }
     }
+    close_world();
+}
+
+TEST("0.6", 0, clients_that_fail_together_do_not_return_together) {
+    enum { CLIENTS = 8 };
+    uint64_t first_ns[COUNTER_ATTEMPTS];
+    bool differs[COUNTER_ATTEMPTS] = {0};
+    open_world();
+    for (uint64_t seed = 1; seed <= CLIENTS; seed++) {
+        prng_seed(&world.client.prng, seed);
+        fail_every_attempt();
+        if (seed == 1) memcpy(first_ns, world.pause_ns, sizeof(first_ns));
+        for (size_t i = 1; i < COUNTER_ATTEMPTS; i++)
+            differs[i] |= world.pause_ns[i] != first_ns[i];
+    }
+    for (size_t i = 1; i < COUNTER_ATTEMPTS; i++)
+        assert_holds(0, differs[i],
+                     "the pause after attempt %zu has no jitter: it was %.2f s for each of %d "
+                     "different states of client->prng",
+                     i, seconds(first_ns[i]), CLIENTS);
     close_world();
 }
 
 TEST("0.6", 0, no_pause_follows_the_last_attempt) {
     open_world();
-    world.last_pause_is_endless = true;
-    for (size_t i = 0; i < COUNTER_ATTEMPTS; i++)
-        world.script[i].answer = STATUS_BUSY;
-    assert_status(STATUS_BUSY, increment());
+    fail_every_attempt();
+    assert_holds(0, world.pause_ns[COUNTER_ATTEMPTS] == 0,
+                 "that was the last attempt, so counter_increment must return without a pause");
     close_world();
 }
 
 PROPERTY_TEST("0.6", 5, any_failures_are_retried_only_if_that_may_help, 25) {
     static const enum status curable[] = {STATUS_DEADLINE, STATUS_UNKNOWN_OUTCOME, STATUS_BUSY,
-                                          STATUS_UNAVAILABLE};
+                                          STATUS_UNAVAILABLE, STATUS_CLOSED};
     static const enum status final[] = {STATUS_OK, STATUS_INVALID, STATUS_IO};
     open_world();
     for (uint64_t sequence = 1; sequence == 1 || draw_more(sequence, 4); sequence++) {
@@ -262,6 +347,7 @@ PROPERTY_TEST("0.6", 5, any_failures_are_retried_only_if_that_may_help, 25) {
         enum status status = increment();
         assert_attempts(last + 1, sequence);
         assert_status(world.script[last].answer, status);
+        assert_holds(0, world.pause_ns[last + 1] == 0, "a pause followed the last attempt");
     }
     close_world();
 }

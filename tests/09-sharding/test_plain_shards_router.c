@@ -95,6 +95,7 @@ EXHAUSTIVE_TEST("0.6", 0, the_router_asks_every_node_in_turn) {
     uint64_t leader = draw_u64(1, SHARD_NODES);
     open_script();
     all_answer(draw_bool() ? STATUS_UNAVAILABLE : STATUS_WRONG_RANGE);
+    if (draw_bool()) is_led_by(&whole, 0); /* the followers know the range, but no leader */
     answers(leader, STATUS_OK, &whole, leader);
     assert_takes(SHARD_NODES, put_of("pear", "1"));
     close_script();
@@ -128,7 +129,8 @@ TEST("0.6", 0, each_half_of_a_split_has_its_own_leader_in_the_cache) {
 }
 
 EXHAUSTIVE_TEST("0.6", 5, a_put_with_an_unknown_outcome_is_not_repeated) {
-    enum status doubt = draw_bool() ? STATUS_DEADLINE : STATUS_UNKNOWN_OUTCOME;
+    static const enum status doubts[] = {STATUS_UNKNOWN_OUTCOME, STATUS_DEADLINE, STATUS_CLOSED};
+    enum status doubt = draw_from(doubts);
     open_script();
     is_led_by(&whole, 2);
     assert_takes(2, get_of("pear"));

@@ -79,6 +79,12 @@ TEST("6.1", 1, a_qualifier_selects_the_table) {
     assert_no_column("pets.name", "does not exist");
 }
 
+TEST("6.1", 1, a_qualifier_is_compared_whole_and_not_by_its_prefix) {
+    note("the tables are people and notes; a qualifier must equal a table's whole name");
+    assert_no_column("note.body", "does not exist");
+    assert_no_column("notes2.body", "does not exist");
+}
+
 TEST("6.1", 1, a_qualified_name_can_be_ambiguous_too) {
     struct plain_column twice[] = {columns[ID], columns[ID]};
     struct plain_scope self_join = {twice, 2};
@@ -160,9 +166,41 @@ TEST("6.3", 2, a_comparison_takes_two_operands_of_one_type) {
     assert_unbound("age = name", SQL_UNKNOWN, "expected");
 }
 
+TEST("6.3", 2, an_operator_has_the_type_of_its_signature_even_beside_null) {
+    note("the type of an operator's node is its signature's result, and not an operand's type");
+    assert_type(SQL_INT8, "NULL + 1");
+    assert_type(SQL_INT8, "1 * NULL");
+    assert_type(SQL_BOOL, "NULL AND true");
+    assert_unbound("NOT (NULL + 1)", SQL_UNKNOWN, "expected boolean, but found bigint");
+}
+
+EXHAUSTIVE_TEST("6.3", 2, any_operands_are_checked_against_the_signature) {
+    static const struct plain_column operands[] = {{.name = "age", .type = SQL_INT8},
+                                                   {.name = "name", .type = SQL_TEXT},
+                                                   {.name = "retired", .type = SQL_BOOL},
+                                                   {.name = "NULL", .type = SQL_UNKNOWN}};
+    enum plain_op op = (enum plain_op)draw_u64(OP_AND, OP_GREATER_EQUAL);
+    bool is_unary = op == OP_NOT || op == OP_IS_NULL || op == OP_IS_NOT_NULL;
+    bool is_arithmetic = op >= OP_ADD && op <= OP_DIVIDE;
+    struct plain_column a = draw_from(operands), b = is_unary ? a : draw_from(operands);
+    enum sql_type wanted = a.type != SQL_UNKNOWN ? a.type : b.type;
+    if (is_arithmetic) wanted = SQL_INT8;
+    if (op == OP_AND || op == OP_OR || op == OP_NOT) wanted = SQL_BOOL;
+    const char *before = op == OP_NOT ? "" : a.name;
+    const char *after = is_unary && op != OP_NOT ? "" : b.name;
+    const char *text = arena_printf(&arena, "%s %s %s", before, plain_op_name(op), after);
+    if ((a.type == SQL_UNKNOWN || a.type == wanted) && (b.type == SQL_UNKNOWN || b.type == wanted))
+        assert_type(is_arithmetic ? SQL_INT8 : SQL_BOOL, text);
+    else
+        assert_unbound(text, SQL_UNKNOWN, "expected");
+    arena_reset(&arena);
+}
+
 TEST("6.3", 2, an_error_is_found_at_any_depth) {
     assert_unbound("false AND (1 + (2 * city) > 0)", SQL_UNKNOWN, "does not exist");
     assert_unbound("1 + length(name)", SQL_UNKNOWN, "plain expressions have only");
+    assert_unbound("city IS NULL", SQL_UNKNOWN, "does not exist");
+    assert_unbound("NULL = city", SQL_UNKNOWN, "does not exist");
     assert_unbound("age % 2", SQL_UNKNOWN, "plain expressions have only");
 }
 

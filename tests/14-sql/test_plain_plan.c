@@ -76,19 +76,26 @@ static const char *row_text(struct plain_sql *db, const struct sql_datum *row, s
     return copy;
 }
 
-/* Reads the operator to its end. The rows may come in any order. */
-static void assert_rows(int invariant, const char *expected, struct plain_operator *op) {
+/* Reads an operator that should have `count` rows, and stops soon after that many. */
+static const char *read_rows(struct plain_operator *op, size_t count) {
     struct plain_sql *db = op->db;
     const char *rows = "";
-    size_t count = *expected != '\0';
-    for (const char *at = expected; *at != '\0'; at++)
-        count += *at == ' ';
     for (size_t i = 0; i <= count + 2; i++) {
         bool found = i >= count; /* wrong, unless the call sets it */
         assert_ok(op->next(op, &found, &error), &error);
         if (!found) break;
         rows = arena_printf(db->arena, "%s %s", rows, row_text(db, op->row, op->scope.count));
     }
+    return rows;
+}
+
+/* Reads the operator to its end. The rows may come in any order. */
+static void assert_rows(int invariant, const char *expected, struct plain_operator *op) {
+    struct plain_sql *db = op->db;
+    size_t count = *expected != '\0';
+    for (const char *at = expected; *at != '\0'; at++)
+        count += *at == ' ';
+    const char *rows = read_rows(op, count);
     assert_holds(invariant, strcmp(sorted(db, expected), sorted(db, rows)) == 0,
                  "the rows are [%.300s] instead of [%.300s]", rows + (*rows == ' '), expected);
 }
@@ -389,6 +396,50 @@ SQL_TEST("9.6", 5, an_equal_primary_key_narrows_the_scan) {
     plain_sql_free(db);
 }
 
+SQL_TEST("9.6", 5, a_text_primary_key_narrows_the_scan_too) {
+    set_up(client, "CREATE TABLE t (s text PRIMARY KEY); INSERT INTO t VALUES ('a'), ('ab')");
+    struct plain_sql *db = begin(client);
+    struct plain_operator *scan = scan_of(db, "t"), *plan = scan;
+    assert_ok(add_where(&plan, "t.s = 'a'"), &error);
+    note("read the scan below that condition");
+    assert_rows(5, "a", scan);
+    plain_sql_free(db);
+}
+
+/* Compares the plan for a condition on `people` with a filter on a scan of the whole table. */
+static void assert_same_as_a_filter(struct plain_sql *db, const char *condition) {
+    struct plain_operator *whole = scan_of(db, "people"), *plan = scan_of(db, "people");
+    const struct ast_expr *tree = select_of(db, "SELECT WHERE", condition)->where;
+    struct plain_expr expr;
+    assert_ok(plain_bind_expr(db->arena, &whole->scope, tree, SQL_BOOL, &expr, &error), &error);
+    assert_ok(plain_plan_where(tree, &plan, &error), &error);
+    const char *expected = sorted(db, read_rows(plain_new_filter(whole, expr), 3));
+    const char *rows = sorted(db, read_rows(plan, 3));
+    assert_holds(
+        2, strcmp(expected, rows) == 0,
+        "WHERE %s gives [%s] instead of [%s]. A scan may be narrowed to one key only if no "
+        "other row can meet the condition, and the rest of the condition still applies",
+        condition, rows, expected);
+}
+
+SQL_TEST("9.6", 2, a_scan_is_narrowed_only_if_no_other_row_can_match) {
+    static const char *const conditions[] = {"id = 1 OR id = 3",    "id = 1 OR age > 40",
+                                             "age > 40 OR id = 1",  "NOT id = 2",
+                                             "(id = 2) = false",    "(id = 2) IS NOT NULL",
+                                             "id = 1 AND age > 40", "age > 40 AND id = 1",
+                                             "id = 1 AND id = 3",   "id = id",
+                                             "id IS NOT NULL",      "true AND (id = 1 OR id = 3)"};
+    set_up(client, PEOPLE);
+    struct plain_sql *db = begin(client);
+    for (enum plain_op op = OP_EQUAL; op <= OP_GREATER_EQUAL; op++) {
+        assert_same_as_a_filter(db, arena_printf(db->arena, "id %s 2", plain_op_name(op)));
+        assert_same_as_a_filter(db, arena_printf(db->arena, "2 %s id", plain_op_name(op)));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(conditions); i++)
+        assert_same_as_a_filter(db, conditions[i]);
+    plain_sql_free(db);
+}
+
 SQL_TEST("9.6", 2, other_conditions_lose_no_rows) {
     set_up(client, PEOPLE);
     struct plain_sql *db = begin(client);
@@ -548,12 +599,25 @@ SQL_TEST("9.9", 4, an_update_keeps_the_text_of_rows_from_earlier_pages) {
 
 /* ---- random statements, beside the full SQL layer ------------------------------------------- */
 
-static const char *draw_condition(struct arena *arena) {
+/* Half of them have the form that invites narrowing. */
+static const char *draw_comparison(struct arena *arena) {
+    static const char *const constants[] = {"0", "1", "2", "NULL"};
     static const char *const terms[] = {"t.k", "t.a", "t.b",       "0",
                                         "1",   "2",   "t.a + t.b", "NULL + t.k"};
-    static const char *const operators[] = {"=", "<>", "<", ">="};
-    const char *left = draw_from(terms), *op = draw_from(operators);
+    static const char *const operators[] = {"=", "<>", "<", "<=", ">", ">="};
+    const char *op = draw_bool() ? draw_from(operators) : "=";
+    if (draw_bool()) return arena_printf(arena, "t.k %s %s", op, draw_from(constants));
+    const char *left = draw_from(terms);
     return arena_printf(arena, "%s %s %s", left, op, draw_from(terms));
+}
+
+static const char *draw_condition(struct arena *arena, int depth) {
+    size_t choice = depth == 0 ? 0 : draw_below(5);
+    if (choice < 2) return draw_comparison(arena);
+    const char *first = draw_condition(arena, depth - 1);
+    if (choice == 2) return arena_printf(arena, "NOT %s", first);
+    return arena_printf(arena, "(%s %s %s)", first, choice == 3 ? "AND" : "OR",
+                        draw_condition(arena, depth - 1));
 }
 
 /* The table `copy` gets each UPDATE from the full SQL layer. */
@@ -561,7 +625,7 @@ static void compare_update(struct client *client, struct arena *arena) {
     static const char *const changes[] = {"a = 1", "a = b, b = a", "b = NULL, s = 'z'",
                                           "k = k * 10 + 5, a = k"};
     const char *change = draw_from(changes);
-    const char *rest = arena_printf(arena, "t SET %s WHERE %s", change, draw_condition(arena));
+    const char *rest = arena_printf(arena, "t SET %s WHERE %s", change, draw_condition(arena, 2));
     const char *expected = run(client, arena_printf(arena, "UPDATE copy %s", rest));
     assert_query(6, expected, client, arena_printf(arena, "UPDATE t %s", rest));
     assert_query(6, run(client, "SELECT * FROM copy"), client, "SELECT * FROM t");
@@ -591,7 +655,7 @@ static void compare_random_statements(struct client *client) {
         }
         const char *from = draw_from(sources);
         const char *text = arena_printf(&arena, "SELECT t.a - t.b, * FROM %s WHERE %s", from,
-                                        draw_condition(&arena));
+                                        draw_condition(&arena, 2));
         assert_query(0, run(client, text), client, text);
     }
     arena_deinit(&arena);
