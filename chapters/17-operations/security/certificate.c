@@ -176,20 +176,37 @@ static enum status build(const struct certificate_request *request, const struct
     return error_set(error, STATUS_INVALID, "cannot sign with ca.key: %s", openssl_reason());
 }
 
-/* A node trusts only a chain that ends at a root in its ca.crt. */
-static enum status check_chain(X509 *certificate, const char *ca_path, struct error *error) {
+/* A CA may be prepared before it becomes valid. */
+static int accept_future_ca(int verifies, X509_STORE_CTX *context) {
+    return verifies || X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
+static enum status refuse_chain(X509_STORE_CTX *context, const char *ca_path, struct error *error) {
+    if (X509_STORE_CTX_get_error(context) != X509_V_ERR_CERT_HAS_EXPIRED)
+        return error_set(error, STATUS_INVALID,
+                         "%s would not accept the new certificate: it must hold the signing CA, "
+                         "and every CA above it up to the root",
+                         ca_path);
+    const X509 *ca = X509_STORE_CTX_get_current_cert(context);
+    return error_set(error, STATUS_INVALID,
+                     "the CA \"%s\" in %s expired on %s; create a new one in another directory",
+                     tls_common_name(X509_get_subject_name(ca)).text, ca_path,
+                     tls_format_time(X509_get0_notAfter(ca)).text);
+}
+
+/* A node trusts only a chain of unexpired CAs that ends at a root in its ca.crt. */
+static enum status check_chain(X509 *certificate, const char *ca_path, int64_t now_s,
+                               struct error *error) {
     X509_STORE *trusted = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
     openssl_require(trusted != NULL && X509_STORE_CTX_init(context, trusted, certificate, NULL));
-    X509_STORE_CTX_set_flags(context, X509_V_FLAG_NO_CHECK_TIME);
+    X509_STORE_CTX_set_time(context, 0, (time_t)now_s);
+    X509_STORE_CTX_set_verify_cb(context, accept_future_ca);
     bool verifies = X509_STORE_load_file(trusted, ca_path) && X509_verify_cert(context) > 0;
+    enum status status = verifies ? STATUS_OK : refuse_chain(context, ca_path, error);
     X509_STORE_CTX_free(context);
     X509_STORE_free(trusted);
-    if (verifies) return STATUS_OK;
-    return error_set(error, STATUS_INVALID,
-                     "%s would not accept the new certificate: it must hold the signing CA, and "
-                     "every CA above it up to the root",
-                     ca_path);
+    return status;
 }
 
 static enum status issue(const struct certificate_request *request, struct key_pair *ca,
@@ -206,7 +223,8 @@ static enum status issue(const struct certificate_request *request, struct key_p
     struct certificate_paths source;
     (void)certificate_files(request->ca_dir, CERTIFICATE_CA, NULL, &source);
     bool keeps_ca = access(paths.ca, F_OK) == 0;
-    if (!is_ca) TRY(check_chain(pair->certificate, keeps_ca ? paths.ca : source.ca, error));
+    if (!is_ca)
+        TRY(check_chain(pair->certificate, keeps_ca ? paths.ca : source.ca, request->now_s, error));
     TRY(write_pem(paths.key, true, pair, error));
     TRY(write_pem(paths.certificate, false, pair, error));
     return is_ca || keeps_ca ? STATUS_OK : write_pem(paths.ca, false, ca, error);

@@ -122,6 +122,23 @@ TEST("0", 1, a_certificate_from_the_future_is_named) {
                         client.security.failure);
 }
 
+TEST("0", 1, an_expired_ca_signs_nothing) {
+    struct certificate_request request = {
+        .ca_dir = harness_memory_tmpdir(), .now_s = YEAR_2020_S, .lifetime_s = DAY_S};
+    struct certificate_paths paths;
+    struct certificate_summary summary;
+    struct error error;
+    assert_ok(certificate_create(&request, &error), &error);
+    request.kind = CERTIFICATE_NODE;
+    request.now_s = YEAR_2020_S + DAY_S + 1;
+    assert_status(STATUS_INVALID, certificate_create(&request, &error));
+    assert_non_null(strstr(error.message, "expired on 2020-01-02 00:00:00 UTC"));
+    (void)certificate_files(request.ca_dir, request.kind, NULL, &paths);
+    assert_status(STATUS_INVALID, certificate_describe(paths.certificate, &summary, &error));
+    request.now_s = YEAR_2020_S + DAY_S - 1;
+    assert_ok(certificate_create(&request, &error), &error);
+}
+
 /* ---- streams -------------------------------------------------------------------------------- */
 
 enum { TOTAL_BYTES = 16 * 1024 * 1024 };
