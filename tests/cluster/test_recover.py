@@ -2,12 +2,15 @@
 import os
 import re
 import shutil
+import subprocess
 
 from cairntest.check import equal, fails, skip, test, within
 from cairntest.etcd_tools import Http, b64
-from cairntest.processes import CAIRN, CAIRND, TABLES, Cluster, run_program, temporary_directory, until
+from cairntest.processes import (CAIRN, CAIRND, TABLES, Cluster, mount_small, run_program, spawn, temporary_directory,
+                                 until)
 from cairntest.secure import secure_cluster
 from helpers.feeds import NOW, brief, messages_of, run_feed
+from helpers.full_disk import Ballast, in_a_namespace
 from helpers.statements import make_table, value
 
 
@@ -85,7 +88,7 @@ def recover_makes_a_cluster_of_one_survivor_and_locks_out_the_old_members():
         within(cairn(1, "recover", survivor.data, survivor.data), "named twice")
         within(cairn(1, "recover", survivor.data, f"--output={cluster[2].data}"), "is not empty")
         within(cairn(0, "recover", survivor.data, cluster[2].data), "2 of 3", "no recovery is")
-        within(cairn(0, "recover", survivor.data), "1 of 3", "even if they were acknowledged", "--output")
+        within(cairn(0, "recover", survivor.data), "1 of 3", "even if they were acknowledged", "--output", "paused")
         assert not os.path.exists(os.path.join(survivor.data, "FENCED")), "a plan fences nothing"
 
         within(cairn(0, "recover", survivor.data, f"--output={new}"), "node 4 of a new cluster", "--certs")
@@ -203,6 +206,67 @@ def recover_gives_up_a_range_without_replicas_only_with_force():
         cairn(0, "recover", survivor.data, f"--output={new}", "--force")
         execute(start_on(survivor, new), "INSERT INTO t VALUES (1)")
         equal("1", value(survivor, "SELECT count(*) FROM t"))
+
+
+def tree(top):
+    return [top] + [os.path.join(folder, name) for folder, dirs, files in os.walk(top) for name in dirs + files]
+
+
+@test
+def root_leaves_each_survivor_to_its_owner():
+    if os.geteuid() != 0:
+        skip("needs root")
+    with Cluster() as cluster:
+        make_table(cluster[1])
+        cluster.kill_all()
+        owners = {cluster[1].data: 65534, cluster[2].data: 65533}
+        for directory, owner in owners.items():
+            for path in tree(directory):
+                os.chown(path, owner, owner)
+
+        def foreign_files():
+            return [path for directory, owner in owners.items() for path in tree(directory)
+                    if os.stat(path).st_uid != owner]
+
+        cairn(0, "recover", *owners)
+        equal([], foreign_files())
+        reader, writer = os.pipe()
+        os.close(reader)
+        interrupted = spawn([CAIRN, "recover", *owners], stdout=writer, stderr=subprocess.DEVNULL)
+        os.close(writer)
+        until("the directories are open", lambda: foreign_files() or interrupted.poll() is not None, every_s=0.001)
+        interrupted.kill()
+        interrupted.wait()
+        until("the owners are restored", lambda: not foreign_files())
+        cairn(0, "recover", *owners, f"--output={cluster.directory}/new")
+        equal([], foreign_files())
+
+
+@test
+def recover_reports_a_full_disk():
+    disk = mount_small(64)
+    if disk is None:
+        return in_a_namespace("recover_reports_a_full_disk")
+    with Cluster(nodes=1) as cluster:
+        node = cluster[1]
+        make_table(node)
+        node.kill()
+        survivor = shutil.copytree(node.data, f"{disk}/survivor")
+        ballast = Ballast(disk)
+        ballast.top_up()
+        within(cairn(0, "recover", survivor), "only the plan")  # opening the WAL frees its unused end
+        ballast.top_up()
+        within(cairn(1, "recover", survivor), "disk is full")
+        for free_kib in (0, 64, 2048, 20_000):
+            ballast.top_up()
+            ballast.file.truncate(ballast.file.tell() - free_kib * 1024)
+            ballast.file.seek(0, os.SEEK_END)
+            code, text = run_program([CAIRN, "recover", node.data, f"--output={disk}/new"])
+            assert code == 0 or (code == 1 and re.search("is full|no space", text, re.IGNORECASE)), text
+            shutil.rmtree(f"{disk}/new", ignore_errors=True)
+        ballast.drop()
+        equal("3", value(start_on(node, survivor), "SELECT sum(id) FROM t"))
+        node.kill()
 
 
 @test

@@ -45,7 +45,7 @@ struct recovery_span {
 
 /* Locks and reads `count` > 0 directories, whose names are borrowed, and makes the plan. IN_USE: a
  * node is running; INVALID: they are not the directories of different nodes of one cluster;
- * UNSUPPORTED: the format; CORRUPT, IO. */
+ * UNSUPPORTED: the format; CORRUPT, IO, NO_SPACE. */
 enum status recovery_open(struct env *env, const char *const *dirs, size_t count,
                           struct recovery **out, struct error *error) MUST_CHECK;
 /* Work on the lanes may still report afterwards. NULL is fine. */

@@ -42,6 +42,8 @@ static void wait_for_compaction(void) {
 }
 
 enum status recovery_apply(struct engine *target, struct write_batch *batch, struct error *error) {
+    if (engine_reserve_writable(target) != STATUS_OK)
+        return error_set(error, STATUS_NO_SPACE, "the disk of the new directory is full");
     enum status status = engine_write(target, batch, error);
     for (int i = 0; status == STATUS_BUSY && i < BUSY_RETRIES; i++) {
         if (i > 0) wait_for_compaction();

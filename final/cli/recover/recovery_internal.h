@@ -52,6 +52,9 @@ static inline bool recovery_span_is_whole(const struct recovery_span *span) {
 }
 
 /* recovery_survivor.c */
+/* Opens the engine of a survivor or of the new directory. NO_SPACE: its disk is full. */
+enum status recovery_open_engine(struct env *env, const char *kind, const char *dir,
+                                 struct engine **out, struct error *error) MUST_CHECK;
 /* `survivor` is zero-filled, and must be closed after an error too. */
 enum status survivor_open(struct survivor *survivor, struct env *env, const char *dir,
                           struct error *error) MUST_CHECK;
@@ -67,7 +70,7 @@ enum status survivor_replay(struct survivor *survivor, survivor_visit visit, voi
 /* Copies the spans that the plan takes from `survivor`, with their range-local keys. */
 enum status recovery_copy(const struct recovery *recovery, struct survivor *survivor,
                           struct engine *target, struct error *error) MUST_CHECK;
-/* Writes the batch, flushing a busy engine, and clears it. */
+/* Writes the batch, flushing a busy engine, and clears it. NO_SPACE: no flush would fit. */
 enum status recovery_apply(struct engine *target, struct write_batch *batch,
                            struct error *error) MUST_CHECK;
 

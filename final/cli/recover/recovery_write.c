@@ -176,7 +176,6 @@ static void count_entry(void *count, const char *name) {
 static enum status open_target(struct target *target, struct error *error) {
     struct env *env = target->env;
     struct node_folders folders;
-    struct engine_options engine = {.dir = folders.engine, .prefix = &mvcc_engine_prefix};
     size_t entries = 0;
     TRY(node_folders_name(target->dir, &folders, error));
     TRY(env_dir_create(env, target->dir, error));
@@ -188,7 +187,8 @@ static enum status open_target(struct target *target, struct error *error) {
                             "the command again",
                             error));
     TRY(log_store_open(env, folders.log, 0, NULL, &target->log, error));
-    return engine_open(env, recovery_engine(target->recovery), &engine, &target->engine, error);
+    return recovery_open_engine(env, recovery_engine(target->recovery), folders.engine,
+                                &target->engine, error);
 }
 
 static enum status fill_target(struct target *target, struct error *error) {
