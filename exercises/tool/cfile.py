@@ -18,6 +18,15 @@ class Function:
         self.signature = text[start:body]
         self.text = text[start:end]
 
+    @property
+    def is_static(self):
+        return self.signature.startswith("static")
+
+    @property
+    def is_stub(self):
+        """Its body is a TODO and nothing else."""
+        return re.fullmatch(r"\{\s*TODO\s*\(\s*,\s*\);\s*\}", blank_noise(self.text)[len(self.signature):]) is not None
+
     def lines_inside(self, text):
         """Lines of code between the braces: what a learner has to write."""
         inside = blank_noise(text)[self.body + 1:self.end - 1]
@@ -28,6 +37,10 @@ class Function:
 def blank_noise(text):
     """Comments, literals and directives blanked out; offsets and lines stay."""
     return NOISE.sub(lambda match: re.sub(r"[^\n]", " ", match.group()), text)
+
+
+def without_comments(text):
+    return NOISE.sub(lambda match: " " if match[0].startswith("/") else match[0], text)
 
 
 def matching(code, at, opening, closing):

@@ -40,7 +40,7 @@ def main(chapter: Chapter, given: dict[str, str]) -> int:
     tests = [test for test in tests if test.step in steps]
     passed = bool(tests) and all(test.passed for test in tests)
     print(json.dumps({"chapter": chapter.name, "seeds": seeds, "passed": passed, "error": error,
-                      "warnings": overlay.WARNINGS,
+                      "warnings": overlay.WARNINGS + grade.substitutions(chapter, steps),
                       "steps": [summary_of(step, tests) for step in steps],
                       "tests": [result_of(test) for test in tests]}, indent=2))
     return 0 if passed else 1

@@ -1,0 +1,79 @@
+"""Merges a newer skeleton into a learner's file, function by function. Text in, text out."""
+from __future__ import annotations
+
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from typing import NamedTuple
+
+import cfile
+import source_file
+from chapter import Trouble, write
+
+BOTH_ADDED = re.compile(r"^<{7} yours\n(?P<yours>(?:(?!\|{7}).*\n)*)\|{7} laid before\n={7}\n"
+                        r"(?P<newer>(?:.*\n)*?)>{7} newer\n", re.M)
+
+
+class Merged(NamedTuple):
+    text: str
+    has_conflicts: bool
+    overruled: list[str]  # provided functions in which the learner's change has won over the release's
+
+
+def merge_lines(mine: str, laid: str, newer: str) -> tuple[str, bool]:
+    """The result, and whether it has conflicts. Where both sides only added lines, both additions are kept."""
+    install = ["sh", "lib/make/deps.sh", "install", "exercises/tool/merge-deps"]
+    if not shutil.which("git") and subprocess.run(install, stdout=sys.__stderr__, check=False).returncode != 0:
+        raise Trouble("your files are from an earlier release, and merging them needs git")
+    versions = {"yours": mine, "laid before": laid, "newer": newer}
+    with tempfile.TemporaryDirectory() as folder:
+        for name, version in versions.items():
+            write(f"{folder}/{name}", version)
+        done = subprocess.run(["git", "merge-file", "-p", "--diff3", *versions], cwd=folder, encoding="utf-8",
+                              stdout=subprocess.PIPE, check=False)
+    if done.returncode < 0 or done.returncode > 127:
+        raise Trouble("git merge-file failed")
+    result, resolved = BOTH_ADDED.subn(r"\g<newer>\g<yours>", done.stdout)
+    return result, done.returncode > resolved
+
+
+def merge_function(mine: cfile.Function, laid: cfile.Function, newer: cfile.Function) -> str | None:
+    """None if both sides have changed the same lines of a provided function."""
+    if newer.text == laid.text:
+        return mine.text
+    if mine.text.split() == laid.text.split() or (mine.is_stub and laid.is_stub and not newer.is_stub):
+        return newer.text
+    if laid.is_stub or newer.is_stub:
+        return mine.text
+    text, has_conflicts = merge_lines(*(function.text + "\n" for function in (mine, laid, newer)))
+    return None if has_conflicts else text.removesuffix("\n")
+
+
+def outline(text: str, names: list[str]) -> str:
+    """The text with a placeholder for each of these functions."""
+    for name, function in sorted(cfile.functions(text).items(), key=lambda item: -item[1].start):
+        if name in names:
+            text = f"{text[:function.start]}@@{name}@@{text[function.end:]}"
+    return text
+
+
+def merge(text: str, laid: str, newer: str) -> Merged:
+    """Three ways: the learner's text, the skeleton that it was made from, and today's. A function that all three have
+    never conflicts. A line that the learner's editor has only indented otherwise counts as unchanged."""
+    ending = "" if text.endswith("\n") else "\n"
+    aligned = source_file.indented_like(laid, text + ending)
+    versions = ["".join(aligned), laid, newer]
+    functions = [cfile.functions(version) for version in versions]
+    shared = [name for name in functions[0] if all(name in each for each in functions)]
+    result, has_conflicts = merge_lines(*(outline(version, shared) for version in versions))
+    overruled = []
+    for name in shared:
+        function = merge_function(*(each[name] for each in functions))
+        if function is None:
+            overruled.append(name)
+        result = result.replace(f"@@{name}@@", function or functions[0][name].text)
+    lines = source_file.lines_of(result)
+    result = "".join(source_file.carry_over(aligned, source_file.lines_of(text + ending), lines, lines))
+    return Merged(result.removesuffix(ending), has_conflicts, overruled)
