@@ -34,11 +34,11 @@ import shutil
 import subprocess
 
 import cfile
-import cut
 import cycle
 import grading
 import learner
 from chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
+from cut import all_holes
 from overlay import Overlay, build
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -353,7 +353,7 @@ def completed(chapter, step, sources):
     paths = {name: f"{WORK}/film/{chapter.name}/src/{name}" for name in sources if name not in chapter.hidden_files(step)}
     for name, path in paths.items():
         text = read(sources[name])
-        holes = [hole for hole in cut.all_holes(chapter) if hole.file == name and (function := cfile.functions(text).get(hole.function))
+        holes = [hole for hole in all_holes(chapter) if hole.file == name and (function := cfile.functions(text).get(hole.function))
                  and (hole.step > step or 'TODO("' in function.text)]
         write(path, learner.with_solutions(chapter, name, text, holes))
     return paths
