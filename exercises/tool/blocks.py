@@ -248,6 +248,16 @@ def other_way(stage, page):
             f"of your own, take {link} instead{start}.")
 
 
+def place_on_route(here, following):
+    """A lesson gives its own place, and an overview that of its first lesson. Optional pages have none."""
+    lessons = route.lessons()
+    for stop, words in (here, "This is"), (following, "The next lesson is"):
+        if stop.path in lessons and not here.is_optional:
+            number = f"{lessons.index(stop.path) + 1} of {len(lessons)}"
+            return f"{words} {'lesson' if stop is here else 'number'} {number} on the short route."
+    return ""
+
+
 def block_next(page, _):
     """The end of a page. An overview's last section is read before the lessons and after them, so it names both ways on."""
     here, following = route.stops()[page.path], route.next_stop(page.path)
@@ -260,8 +270,10 @@ def block_next(page, _):
     if here.lesson is None and following.lesson is not None and here.chapter != "final":
         after = route.next_on_route(lesson_files(page.chapter)[-1])
         text += f" **After the lessons: {link_to(Page(after.path), page)}.**"
-    optional = [link_to(Page(stop.path), page) for stop in route.skipped_after(page.path)]
-    return [text, "", f"Optional: {' · '.join(optional)}."] if optional else [text]
+    remarks = [place_on_route(here, following)]
+    if optional := [link_to(Page(stop.path), page) for stop in route.skipped_after(page.path)]:
+        remarks.append(f"Optional: {' · '.join(optional)}.")
+    return [text, "", " ".join(remarks).strip()] if any(remarks) else [text]
 
 
 def block_reading(page, arguments):

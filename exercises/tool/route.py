@@ -35,6 +35,11 @@ def stops() -> dict[str, Stop]:
     return {stop.path: stop for stop in found}
 
 
+def lessons() -> list[str]:
+    """The pages of the lessons on the short route, in its order."""
+    return [Chapter(number).lesson(step) for number, steps in ROUTE.items() for step in steps]
+
+
 def is_optional(path: str) -> bool:
     return path in stops() and stops()[path].is_optional
 
