@@ -265,8 +265,9 @@ EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
 EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
-# The line editor polls its terminal, which env does not manage.
-EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c",)
+# The line editor polls its terminal, which env does not manage, and does so on a thread while a command runs.
+EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c", "chapters/00-start/editor/terminal_watcher.c")
+EXEMPT["pthread_create"] = ("chapters/00-start/editor/terminal_watcher.c",)
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 

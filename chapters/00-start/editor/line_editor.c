@@ -35,6 +35,7 @@ void line_editor_greet_server(const char *format, ...) {
 }
 
 static bool read_terminal(const char *prompt) {
+    terminal_keep_ctrl_c(line_is_quit);
     enum status status = terminal_read(prompt, &last_line);
     terminal_add_history(buf_slice(&last_line));
     was_cancelled = status == STATUS_CANCELLED;

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <histedit.h>
 #include <limits.h>
 #include <locale.h>
@@ -11,6 +12,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
@@ -18,11 +20,11 @@
 #include <wctype.h>
 
 #include "mem.h"
+#include "terminal_watcher_internal.h"
 
 enum {
     HISTORY_ENTRIES = 1000,
     PASTE_BYTES = 2048, /* half of a terminal's buffer */
-    UNREAD_BYTES_MAX = 64 * 1024,
     RAW_BYTE = 0x10ff00 /* while a line is edited, RAW_BYTE + b stands for an undecodable byte b */
 };
 
@@ -39,10 +41,11 @@ static struct {
     History *history;
     const char *history_path;
     FILE *screen;
-    char prompt[64];
+    char prompt[272];
     struct termios original_mode;
     struct sigaction original_actions[ARRAY_LEN(signals)];
     bool ctrl_c_is_key, is_cancelled;
+    bool (*is_quit)(const char *line); /* set by terminal_keep_ctrl_c */
     pthread_t reader;
     volatile sig_atomic_t is_reading, was_interrupted, was_suspended;
     struct buf unread; /* bytes that are not yet decoded */
@@ -55,10 +58,11 @@ static void restore_mode(void) {
         (void)tcsetattr(STDIN_FILENO, TCSANOW, &editor.original_mode);
 }
 
-/* While input is waiting, Ctrl-C must be a signal: as a key, it would queue behind a paste. */
+/* While input is waiting, Ctrl-C must be a signal: as a key, it would queue behind a paste, unless
+ * the watcher looks for it. */
 static void choose_ctrl_c(bool mode_has_changed) {
     struct termios mode;
-    bool is_key = !terminal_has_input();
+    bool is_key = editor.is_quit != NULL || !terminal_has_input();
     if ((is_key == editor.ctrl_c_is_key && !mode_has_changed) ||
         tcgetattr(STDIN_FILENO, &mode) != 0)
         return;
@@ -148,7 +152,7 @@ static int read_key(EditLine *edit_line, wchar_t *key) {
     (void)edit_line;
     choose_ctrl_c(false);
     /* A terminal does not see Ctrl-C while a paste fills its buffer. */
-    if (unread->len < UNREAD_BYTES_MAX && waiting_bytes() >= PASTE_BYTES)
+    if (editor.is_quit == NULL && unread->len < UNREAD_BYTES_MAX && waiting_bytes() >= PASTE_BYTES)
         (void)read_bytes(waiting_bytes());
     while (unread->len == 0 || (len = mbrtowc(key, (const char *)unread->data, unread->len,
                                               &(mbstate_t){0})) == incomplete) {
@@ -224,16 +228,43 @@ static bool edit(struct buf *line) {
     return false;
 }
 
-enum status terminal_read(const char *prompt, struct buf *line) {
-    open_editor();
-    buf_clear(line);
+static void set_prompt(const char *prompt) {
     (void)snprintf(editor.prompt, sizeof(editor.prompt), "%s", prompt);
+    if (mbstowcs(NULL, editor.prompt, 0) != (size_t)-1) return;
+    /* libedit cannot show what it cannot decode */
+    for (char *at = editor.prompt; *at != '\0'; at++)
+        if ((uint8_t)*at >= 0x80) *at = '?';
+}
+
+static enum status read_line(struct buf *line) {
     editor.is_cancelled = false;
     if (!editor.was_interrupted && edit(line)) return STATUS_OK;
     if (!editor.was_interrupted) return editor.is_cancelled ? STATUS_CANCELLED : STATUS_NOT_FOUND;
     editor.was_interrupted = false;
     buf_clear(&editor.unread); /* as the terminal has cleared its own buffer */
     return STATUS_CANCELLED;
+}
+
+enum status terminal_read(const char *prompt, struct buf *line) {
+    open_editor();
+    buf_clear(line);
+    set_prompt(prompt);
+    if (editor.is_quit == NULL) return read_line(line);
+    enum status status = terminal_watcher_stop() ? STATUS_CANCELLED : read_line(line);
+    struct terminal_watch watch = {.unread = &editor.unread,
+                                   .ctrl_c = editor.original_mode.c_cc[VINTR],
+                                   .is_quit = editor.is_quit};
+    terminal_watcher_start(&watch, status == STATUS_NOT_FOUND ? NULL : line);
+    return status;
+}
+
+void terminal_keep_ctrl_c(bool (*is_quit)(const char *line)) {
+    if (editor.is_quit != NULL) return;
+    open_editor();
+    editor.is_quit = is_quit;
+    /* Otherwise libedit would make it a signal for a moment before and after each line. */
+    el_set(editor.edit_line, EL_SETTY, "-d", "intr=", NULL);
+    el_set(editor.edit_line, EL_SETTY, "-x", "intr=", NULL);
 }
 
 bool terminal_has_input(void) { return editor.unread.len > 0 || waiting_bytes() > 0; }
@@ -253,11 +284,38 @@ void terminal_discard_input(void) {
     (void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
 }
 
+/* ---- history --------------------------------------------------------------------------------- */
+
+/* Opens the file for appending, and locks it until it is closed. NULL on failure. */
+static FILE *open_history_file(void) {
+    int fd = open(editor.history_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) return NULL;
+    (void)flock(fd, LOCK_EX);
+    return fdopen(fd, "a");
+}
+
 void terminal_use_history_file(const char *path) {
     HistEvent event;
     open_editor();
     editor.history_path = path;
-    history(editor.history, &event, H_LOAD, path);
+    FILE *locked = open_history_file();
+    int entries = history(editor.history, &event, H_LOAD, path);
+    /* The file is rewritten only here: if it is not a history, or to drop its oldest entries. */
+    if (entries < 0 || entries > HISTORY_ENTRIES) history(editor.history, &event, H_SAVE, path);
+    if (locked != NULL) (void)fclose(locked);
+}
+
+/* libedit can only rewrite its file, so this writes the format: a line for each entry. */
+static void append_to_history_file(struct slice text) {
+    FILE *file = open_history_file();
+    if (file == NULL) return;
+    if (lseek(fileno(file), 0, SEEK_END) == 0) (void)fputs("_HiStOrY_V2_\n", file);
+    for (size_t i = 0; i < text.len; i++) {
+        uint8_t byte = text.data[i];
+        (void)fprintf(file, byte <= ' ' || byte == '\\' ? "\\%03o" : "%c", byte);
+    }
+    (void)fputc('\n', file);
+    (void)fclose(file);
 }
 
 void terminal_add_history(struct slice text) {
@@ -268,8 +326,7 @@ void terminal_add_history(struct slice text) {
     /* libedit cannot recall what it cannot decode. */
     if (text.len > 0 && mbstowcs(NULL, (const char *)entry.data, 0) != (size_t)-1) {
         history(editor.history, &event, H_ENTER, entry.data);
-        if (editor.history_path != NULL)
-            history(editor.history, &event, H_SAVE, editor.history_path);
+        if (editor.history_path != NULL) append_to_history_file(text);
     }
     buf_deinit(&entry);
 }

@@ -3,7 +3,7 @@
  * 1. A line consists of exactly the bytes that were typed, in any locale, tabs included. Bytes
  *    that are not UTF-8 are neither dropped nor converted; the SQL layer refuses them.
  * 2. Ctrl-C at an idle prompt is a key, so it does not reach make or a chapter's servers. During a
- *    command or a paste it is a signal, which ends a chapter's program.
+ *    command or a paste it is a signal, unless the program has called terminal_keep_ctrl_c.
  * 3. The terminal's mode is restored when the process exits or a signal ends it.
  *
  * A process has one editor. Any thread may read from it, but only one at a time. */
@@ -22,12 +22,19 @@
  * first call wraps the handlers of fatal signals, so install yours before it. */
 enum status terminal_read(const char *prompt, struct buf *line) MUST_CHECK;
 
+/* For a program that cannot cancel its commands: Ctrl-C remains a key while one runs. It discards
+ * the input that is waiting, and a second one during the same command sends SIGINT. Input is read
+ * ahead to find it, but not beyond a line that `is_quit`, because that input is the shell's. Do not
+ * use the next two functions after this one. */
+void terminal_keep_ctrl_c(bool (*is_quit)(const char *line));
+
 /* Whether more input has been typed or pasted already. */
 bool terminal_has_input(void);
 /* Discards that input, including the rest of a paste that is still arriving. */
 void terminal_discard_input(void);
 
-/* Loads the history from a file, and saves it there after each new entry. `path` is borrowed. */
+/* Loads the history from a file, and appends each new entry to it. Several processes may share the
+ * file. `path` is borrowed. */
 void terminal_use_history_file(const char *path);
 void terminal_add_history(struct slice text);
 
