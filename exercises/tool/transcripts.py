@@ -15,7 +15,7 @@ import time
 from grading import slowdown
 from terminal import COLUMNS, KEYS, MORE, SHELL, Terminal
 
-PROMPT = re.compile(r"^((?:\w[\w.:-]*[=*!(^'\"-]*> |\(gdb\) |node \d> |\w[\w.-]*=# ))")
+PROMPT = re.compile(r"^((?:\w[\w.:-]*[=*!($^'\"-]*> |\(gdb\) |node \d> |\w[\w.-]*=# ))")
 LIMIT_S = 60
 QUIET_S = 1.0
 ALWAYS_VARIES = [re.compile(r"\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{3}Z"),

@@ -1,7 +1,8 @@
 """Generates what a person might paste into a SQL prompt, or save as a script.
 
-It avoids the documented differences from psql: a failing statement shares no line with a statement outside a block, or
-with the block's end, and a script with CRLF has no string that spans lines."""
+Session avoids the documented differences from psql: a failing statement shares no line with a statement outside a block, or
+with the block's end, and a script with CRLF has no string that spans lines. The functions after it generate input in
+which a statement depends on an earlier one that is lost or undone."""
 import random
 
 SCHEMA = "CREATE TABLE note (id int, body text)"
@@ -100,3 +101,36 @@ def numbered_block(rng, number, is_sound=False):
                         ["BEGIN;", insert] if is_sound else [f"BEGIN; SELCT 1; {insert}"]])
     rest = [line for _ in range(BLOCK_ROWS - 1) for line in rng.choice(steps)]
     return [*first, *rest, "COMMIT;" if is_sound else rng.choice(["COMMIT;", "COMMIT;", "ROLLBACK;"])]
+
+
+def moves(rng, count):
+    """Lines that copy each row of `note` to `archive` and then delete it. One of the copies waits for advisory lock 1."""
+    waiting = rng.randrange(count)
+    lines = []
+    for number in range(count):
+        wait = ", pg_advisory_xact_lock(1)::text" if number == waiting else ""
+        copy = f"INSERT INTO archive SELECT id{wait} FROM note WHERE id = {number};"
+        separator = rng.choice(["\n", "\n", " \\timing\n", " \\timing \\\\ "])
+        lines += f"{copy}{separator}DELETE FROM note WHERE id = {number};".split("\n")
+    return lines
+
+
+def undone_setting(rng):
+    """Lines after which psql's `note` is not public.note. The last one fails, and so Cairn's is, or will be."""
+    before, setting = rng.choice([
+        ([], "SET search_path = staging;"), ([], "set SESSION search_path TO staging;"),
+        ([], "SELECT set_config('search_path', 'staging', false);"), ([], "CREATE TEMP TABLE note (id int);"),
+        ([], "SELECT 1 AS id INTO TEMPORARY note;"), ([], "CREATE TABLE pg_temp.note ();"),
+        (["BEGIN;"], "ROLLBACK; SET search_path = staging;")])
+    statements = [*rng.choice([[], ["SELECT 1;"]]), setting]
+    statements.insert(rng.randint(0, len(statements)), rng.choice(FAILURES))
+    return [*before, " ".join(statements)]
+
+
+def harmless_failure(rng):
+    """Lines that fail, but leave the settings as psql would."""
+    failure = rng.choice(FAILURES[1:3])  # not a syntax error, which keeps the whole line from running
+    return rng.choice([
+        [f"SELECT 1 AS temp; {failure}"], [f"SET LOCAL search_path = staging; {failure}"], ["SET absent = 1;"],
+        [f"BEGIN; SET search_path = staging; {failure}", "ROLLBACK;"], [f"BEGIN; SET work_mem = '8MB'; COMMIT; {failure}"],
+        ["BEGIN;", f"SET search_path = staging; {failure}", "ROLLBACK;"], [f"DO $$BEGIN END$$; {failure}"]])

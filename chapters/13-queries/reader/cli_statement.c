@@ -49,15 +49,31 @@ static bool is_any_keyword(struct slice token, const char *const *keywords) {
 #define IS_KEYWORD(token, ...) is_any_keyword(token, (const char *const[]){__VA_ARGS__, NULL})
 
 static enum cli_place note_first_token(struct cli_statement *statement, struct slice token) {
-    if (IS_KEYWORD(token, "begin", "start")) statement->next_block = CLI_OPENS_BLOCK;
+    statement->count++;
+    if (IS_KEYWORD(token, "begin", "start")) {
+        statement->next_block = CLI_OPENS_BLOCK;
+        statement->starts_with_begin |= statement->count == 1;
+    }
     if (IS_KEYWORD(token, "commit", "end", "rollback", "abort")) {
         statement->next_block = CLI_ENDS_BLOCK;
         return CLI_IN_BLOCK_END;
     }
-    statement->changes_session |= IS_KEYWORD(token, "do", "call");
+    statement->changes_session |= IS_KEYWORD(token, "do", "call", "listen", "prepare", "declare");
+    if (IS_KEYWORD(token, "reset", "discard")) statement->last_setting = statement->count;
+    if (is_keyword(token, "insert")) return CLI_AFTER_INSERT;
     if (is_keyword(token, "copy")) return CLI_IN_COPY;
     if (is_keyword(token, "create")) return CLI_AFTER_CREATE;
     return is_keyword(token, "set") ? CLI_AFTER_SET : CLI_IN_STATEMENT;
+}
+
+/* For a token between CREATE or SELECT's INTO and the name of the new table. */
+static enum cli_place note_table_option(struct cli_statement *statement, struct slice token) {
+    if (IS_KEYWORD(token, "or", "replace", "global", "local")) return statement->place;
+    if (IS_KEYWORD(token, "table", "if", "not", "exists")) return CLI_BEFORE_TABLE_NAME;
+    if (is_keyword(token, "pg_temp") ||
+        (statement->place != CLI_BEFORE_TABLE_NAME && IS_KEYWORD(token, "temp", "temporary")))
+        statement->last_setting = statement->count;
+    return CLI_IN_STATEMENT;
 }
 
 /* For a token outside parentheses. Returns the place after it. */
@@ -69,32 +85,44 @@ static enum cli_place note_outer_token(struct cli_statement *statement, struct s
         statement->copies += is_keyword(token, "stdin");
         return CLI_IN_STATEMENT;
     case CLI_AFTER_CREATE:
-        if (IS_KEYWORD(token, "or", "replace")) return CLI_AFTER_CREATE;
-        return IS_KEYWORD(token, "function", "procedure") ? CLI_IN_ROUTINE : CLI_IN_STATEMENT;
+        if (IS_KEYWORD(token, "function", "procedure")) return CLI_IN_ROUTINE;
+        return note_table_option(statement, token);
+    case CLI_AFTER_SELECT_INTO:
+    case CLI_BEFORE_TABLE_NAME:
+        return note_table_option(statement, token);
+    case CLI_AFTER_INSERT:
+        return CLI_IN_STATEMENT;
     case CLI_IN_ROUTINE:
         if (is_keyword(token, "begin") || (statement->body_depth > 0 && is_keyword(token, "case")))
             statement->body_depth++;
         if (statement->body_depth > 0 && is_keyword(token, "end")) statement->body_depth--;
         return CLI_IN_ROUTINE;
     case CLI_AFTER_SET:
-        statement->changes_session |= !IS_KEYWORD(token, "local", "transaction", "constraints");
+        if (IS_KEYWORD(token, "local", "transaction", "constraints")) return CLI_IN_STATEMENT;
+        statement->changes_session = true;
+        statement->last_setting = statement->count;
         return CLI_IN_STATEMENT;
     case CLI_IN_BLOCK_END: /* ROLLBACK TO and COMMIT AND CHAIN leave the session in a block */
         if (is_keyword(token, "to")) statement->next_block = statement->block;
         if (is_keyword(token, "chain")) statement->next_block = CLI_OPENS_BLOCK;
         return is_keyword(token, "no") ? CLI_IN_STATEMENT : CLI_IN_BLOCK_END;
     default:
-        return CLI_IN_STATEMENT;
+        if (is_keyword(token, "insert")) return CLI_AFTER_INSERT;
+        return is_keyword(token, "into") ? CLI_AFTER_SELECT_INTO : CLI_IN_STATEMENT;
     }
 }
 
 static void note_token(struct cli_statement *statement, struct slice token) {
     if (token.data[0] == '(') statement->parentheses++;
     if (token.data[0] == ')' && statement->parentheses > 0) statement->parentheses--;
-    statement->changes_session |= IS_KEYWORD(token, "set_config", "temp", "temporary", "pg_temp");
+    statement->changes_session |= IS_KEYWORD(token, "set_config", "temp", "temporary", "pg_temp",
+                                             "pg_advisory_lock", "pg_advisory_lock_shared",
+                                             "pg_try_advisory_lock", "pg_try_advisory_lock_shared");
+    if (is_keyword(token, "set_config")) statement->last_setting = statement->count;
     if (token.data[0] == ';' && statement->parentheses == 0 && statement->body_depth == 0) {
         statement->place = CLI_AFTER_SEMICOLON;
         statement->block = statement->next_block;
+        statement->ends_a_block |= statement->block == CLI_ENDS_BLOCK;
     } else if (statement->place == CLI_NO_TOKEN || statement->place == CLI_AFTER_SEMICOLON) {
         statement->place = note_first_token(statement, token);
     } else if (statement->parentheses == 0) {
@@ -156,6 +184,13 @@ bool cli_statement_add_line(struct cli_statement *statement, struct slice line) 
 
 bool cli_statement_add_sql(struct cli_statement *statement, struct slice *line) {
     return add(statement, line, true);
+}
+
+char cli_statement_prompt_mark(const struct cli_statement *statement) {
+    if (statement->quote_len > 0) return (char)statement->text.data[statement->quote_at];
+    if (statement->comment_depth > 0) return '*';
+    if (statement->parentheses > 0) return '(';
+    return statement->text.len > 0 ? '-' : '=';
 }
 
 void cli_statement_reset(struct cli_statement *statement) {

@@ -16,7 +16,13 @@ struct cli_statement {
     struct buf text; /* empty as long as there were only blank lines and complete comments */
     unsigned copies; /* COPY ... FROM STDIN statements in it: so many blocks of data follow */
     enum cli_block_effect block; /* of its complete statements */
-    bool changes_session;        /* it may change a setting or create a temporary table */
+    bool ends_a_block;           /* one of them does, even if a later one opens another */
+    bool starts_with_begin;
+    unsigned count; /* of its statements, including an unfinished one */
+    /* The number, from 1, of the last statement that changes what later ones mean: SET for the
+     * session, RESET, DISCARD, set_config, or a new temporary table. 0: there is none. */
+    unsigned last_setting;
+    bool changes_session;        /* it may leave any state that a new session would lack */
     bool escapes_in_all_strings; /* set by the owner while standard_conforming_strings is off */
 
     /* The state of the scanner at the end of the text. */
@@ -31,6 +37,9 @@ struct cli_statement {
         CLI_IN_COPY,
         CLI_AFTER_COPY_FROM,
         CLI_AFTER_CREATE,
+        CLI_BEFORE_TABLE_NAME,
+        CLI_AFTER_INSERT,
+        CLI_AFTER_SELECT_INTO,
         CLI_IN_ROUTINE,
         CLI_AFTER_SET,
         CLI_IN_BLOCK_END,
@@ -42,6 +51,9 @@ struct cli_statement {
 bool cli_statement_add_line(struct cli_statement *statement, struct slice line);
 /* The same, but stops at a backslash outside quotes and comments, and leaves the rest in `line`. */
 bool cli_statement_add_sql(struct cli_statement *statement, struct slice *line);
+/* What is open at the end of the text, as in psql's prompt: a quote (', " or $), a comment (*), a
+ * parenthesis, or only the statement (-). An empty text gives =. */
+char cli_statement_prompt_mark(const struct cli_statement *statement);
 /* Frees the text; the statement is empty again. */
 void cli_statement_reset(struct cli_statement *statement);
 

@@ -14,7 +14,9 @@ static struct {
 } running;
 
 static void show_activity(void) {
-    if (running.lacks_majority)
+    if (prompt_interrupted)
+        cli_progress_set("canceling; press Ctrl-C again to close the connection");
+    else if (running.lacks_majority)
         cli_progress_set("waiting for a majority of the nodes; see cairn status");
     else if (running.copied_bytes > 0)
         cli_progress_set("copied %.1f MiB", (double)running.copied_bytes / (1 << 20));
@@ -44,9 +46,11 @@ static void refresh(void *arg) {
         running.metrics = metrics_new();
         rpc_context_init(&running.rpc, prompt->env, running.metrics);
     }
-    if (ask->client != NULL && (!ask->answered || ask->status != STATUS_OK)) return;
-    running.lacks_majority = ask->answered && lacks_majority(buf_slice(&ask->reply));
+    bool is_unanswered = ask->client != NULL && (!ask->answered || ask->status != STATUS_OK);
+    if (!is_unanswered)
+        running.lacks_majority = ask->answered && lacks_majority(buf_slice(&ask->reply));
     show_activity();
+    if (is_unanswered) return;
     cli_asks_deinit(ask, 1);
     cli_ask_node(&running.rpc, prompt->node.host, prompt->node.port, METHOD_NODE_STATUS, ask);
 }

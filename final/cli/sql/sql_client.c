@@ -12,6 +12,7 @@
 #include "scan.h"
 
 enum { MESSAGE_LIMIT = 256 * 1024 * 1024, COLUMNS_MAX = 1664, CANCEL_POLL_MS = 100 };
+#define CANCEL_TIMEOUT_NS (2 * NS_PER_S)
 
 struct sql_client {
     struct env *env;
@@ -21,6 +22,8 @@ struct sql_client {
     struct env_timer timeout, poll;
     volatile int *cancel_flag;
     struct stream *cancel_stream;
+    unsigned cancels; /* requests to cancel the running query */
+    uint64_t cancel_deadline_ns;
     uint32_t backend_pid, backend_key;
     void *login_state;
 
@@ -251,7 +254,16 @@ static void on_poll(void *arg) {
     struct sql_client *client = arg;
     if (*client->cancel_flag != 0) {
         *client->cancel_flag = 0;
+        if (client->cancels++ == 0)
+            client->cancel_deadline_ns = env_deadline_ns(client->env, CANCEL_TIMEOUT_NS);
         cancel_query(client);
+    }
+    if (client->cancels > 1 && !client->ready && client->stream != NULL &&
+        env_now_ns(client->env) >= client->cancel_deadline_ns) {
+        error_set(&client->broken, STATUS_CANCELLED,
+                  "%s:%u has not canceled the statement, so the connection is closed", client->host,
+                  client->port);
+        give_up(client);
     }
     env_timer_start(client->env, &client->poll,
                     env_deadline_ns(client->env, CANCEL_POLL_MS * NS_PER_MS));
@@ -345,6 +357,7 @@ void sql_client_send(struct sql_client *client, struct slice messages,
     client->handler = handler;
     client->handler_arg = arg;
     client->ready = client->failed = false;
+    client->cancels = 0;
 }
 
 void sql_client_ask(struct sql_client *client, struct slice sql,
@@ -371,6 +384,17 @@ enum status sql_client_query(struct sql_client *client, struct slice sql,
     if (failed != NULL) *failed = client->failed;
     client->handler = NULL;
     return status;
+}
+
+enum status sql_client_check_idle(struct sql_client *client, struct error *error) {
+    client->failed = false;
+    /* The loop polls its sockets once before it stops. */
+    env_timer_start(client->env, &client->timeout, env_now_ns(client->env));
+    env_run(client->env);
+    env_timer_stop(&client->timeout);
+    if (client->stream != NULL && !client->failed) return STATUS_OK;
+    return error_set(error, client->failed ? STATUS_CANCELLED : STATUS_CLOSED, "%s",
+                     client->broken.message);
 }
 
 char sql_client_transaction_status(const struct sql_client *client) {

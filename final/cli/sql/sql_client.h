@@ -77,9 +77,16 @@ void sql_client_send(struct sql_client *client, struct slice messages,
  * gone, and `error` says why. */
 enum status sql_client_look(const struct sql_client *client, struct error *error) MUST_CHECK;
 
+/* For an idle client: handles what has arrived, without waiting. OK: the session is alive;
+ * CANCELLED: the server has ended it with a message; otherwise the connection is gone. `error` says
+ * why. */
+enum status sql_client_check_idle(struct sql_client *client, struct error *error) MUST_CHECK;
+
 /* 'I', 'T' or 'E', as of the last answer. */
 char sql_client_transaction_status(const struct sql_client *client);
-/* Checked every 100 ms while a query runs: *flag != 0 cancels it once and resets the flag. */
+/* Checked every 100 ms while a query runs: *flag != 0 cancels it once and resets the flag. If the
+ * flag is set again, and the query has not ended 2 s after the first request, the client closes the
+ * connection, and the query fails with CANCELLED. */
 void sql_client_cancel_on(struct sql_client *client, volatile int *flag);
 
 #endif
