@@ -1,8 +1,8 @@
 """Generates what a person might paste into a SQL prompt, or save as a script.
 
-Session avoids the documented differences from psql: a failing statement shares no line with a statement outside a block, or
-with the block's end, and a script with CRLF has no string that spans lines. The functions after it generate input in
-which a statement depends on an earlier one that is lost or undone."""
+Session avoids the documented differences from psql: a failing statement shares no line with a statement outside a
+block, or with the block's end, and a script with CRLF has no string that spans lines. The functions after it generate
+input in which a statement depends on an earlier one that is lost or undone."""
 import random
 
 SCHEMA = "CREATE TABLE note (id int, body text)"
@@ -104,7 +104,7 @@ def numbered_block(rng, number, is_sound=False):
 
 
 def moves(rng, count):
-    """Lines that copy each row of `note` to `archive` and then delete it. One of the copies waits for advisory lock 1."""
+    """Lines that copy each row of `note` to `archive` and then delete it. One copy waits for advisory lock 1."""
     waiting = rng.randrange(count)
     lines = []
     for number in range(count):
@@ -116,7 +116,7 @@ def moves(rng, count):
 
 
 def undone_setting(rng):
-    """Lines after which psql's `note` is not public.note. The last one fails, and so Cairn's is, or will be."""
+    """Lines that would give the name `note` another meaning, but the last one fails as a whole."""
     before, setting = rng.choice([
         ([], "SET search_path = staging;"), ([], "set SESSION search_path TO staging;"),
         ([], "SELECT set_config('search_path', 'staging', false);"), ([], "CREATE TEMP TABLE note (id int);"),
@@ -132,5 +132,6 @@ def harmless_failure(rng):
     failure = rng.choice(FAILURES[1:3])  # not a syntax error, which keeps the whole line from running
     return rng.choice([
         [f"SELECT 1 AS temp; {failure}"], [f"SET LOCAL search_path = staging; {failure}"], ["SET absent = 1;"],
-        [f"BEGIN; SET search_path = staging; {failure}", "ROLLBACK;"], [f"BEGIN; SET work_mem = '8MB'; COMMIT; {failure}"],
+        [f"BEGIN; SET search_path = staging; {failure}", "ROLLBACK;"],
+        [f"BEGIN; SET work_mem = '8MB'; COMMIT; {failure}"],
         ["BEGIN;", f"SET search_path = staging; {failure}", "ROLLBACK;"], [f"DO $$BEGIN END$$; {failure}"]])
