@@ -1,4 +1,6 @@
 """What can be shown without an old binary: directories that the releases wrote, and their command lines."""
+import os
+
 from cairntest.check import equal, test, within
 from cairntest.processes import until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NEWEST,
@@ -69,6 +71,15 @@ def a_backup_of_release_n_restores_whole(release, level):
         equal(expected(release, upgraded=True), run_checks(release, cluster[1]))
         check_keys(cluster[1])
         cairn(cluster, 0, "check")
+
+
+@test
+def a_rocksdb_store_opens_without_its_identity_file():
+    for flags in [], ["--engine=rocksdb"]:
+        directory = unpack(RELEASE_0_10, "rocksdb")
+        os.remove(f"{directory}/n1/engine/IDENTITY")
+        with cluster_of("", 1, flags, directory) as cluster:
+            check_keys(cluster[1])
 
 
 @test

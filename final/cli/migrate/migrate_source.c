@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cairn_node_engine.h"
 #include "log_store.h"
 #include "migrate.h"
 #include "raft_log.pb-c.h"
@@ -70,7 +71,7 @@ static enum status copy_stopped_node(struct migrate_source *source, const char *
 
 /* That release does not record its engine. */
 static const char *detect_engine(struct migrate_source *source, const char *dir) {
-    if (has_file(source, dir, "engine/IDENTITY")) return "rocksdb";
+    if (cairn_node_has_rocksdb_files(source->env, path_in(source, dir, "engine"))) return "rocksdb";
     if (has_file(source, dir, "engine/CURRENT")) return "lsm";
     return has_file(source, dir, "engine/btree.db") ? "btree" : "mem";
 }
