@@ -1,7 +1,9 @@
 """Functions that share a name, beyond overloads.sql and resolution.sql in tests/sql/scripts/functions."""
+import itertools
 import time
 
 from cairntest.check import equal, fails, test, within
+from cairntest.pgwire import PgError
 from cairntest.processes import Cluster, until
 from helpers.nodes import metric
 
@@ -312,3 +314,42 @@ def prepared_historical_reads_need_no_quorum():
                 equal("2", session.query("EXECUTE fixed").value)
                 equal("2", session.execute("given", past).value)
                 equal("2", session.run(f"BEGIN AS OF SYSTEM TIME {past}; EXECUTE plain; COMMIT")[1].value)
+
+
+# Each stores a call of {f}, and has a query that returns 5000000000 if all its parts call {f}(int).
+DEFINITIONS = [
+    ("CREATE INDEX ON {t} ({f}(n)) WHERE {f}(n) > 0",
+     "SELECT {f}(n) FROM {t} WHERE {f}(n) = 5000000000 AND {f}(n) > 0"),
+    ("CREATE VIEW {t}_view AS SELECT {f}(n) FROM {t}", "TABLE {t}_view"),
+    ("CREATE MATERIALIZED VIEW {t}_view AS SELECT {f}(n) FROM {t}", "TABLE {t}_view"),
+    ("ALTER TABLE {t} ADD m bigint GENERATED ALWAYS AS ({f}(n)) STORED CHECK ({f}(n) > 0)", "SELECT m FROM {t}"),
+    ("ALTER TABLE {t} ALTER n TYPE bigint USING {f}(n)", "TABLE {t}"),
+    ("CREATE TABLE {t}_new (m bigint DEFAULT {f}(1))", "INSERT INTO {t}_new DEFAULT VALUES RETURNING m"),
+    ("CREATE FUNCTION {t}_call() RETURNS bigint RETURN {f}(1)", "SELECT {t}_call()"),
+]
+
+
+@test
+def a_definition_calls_the_overload_that_another_node_has_just_created():
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as migration, cluster[2].connect() as session:
+        cases = itertools.product(DEFINITIONS, ["in a new slot", "in a reused slot"],
+                                  ["", "BEGIN;", "BEGIN ISOLATION LEVEL READ COMMITTED;"])
+        for number, ((definition, query), where, begin) in enumerate(cases):
+            t, f = f"t{number}", f"f{number}"
+            migration.run(f"""CREATE TABLE {t} AS SELECT 1 AS n;
+                CREATE FUNCTION {f}(bigint) RETURNS int IMMUTABLE RETURN 0;
+                CREATE FUNCTION {f}(date) RETURNS int IMMUTABLE RETURN 0""")
+            session.run(f"SELECT {f}(1)")  # node 2 caches the overloads
+            session.run(f"{begin} TABLE {t}")
+            migration.run(f"""{f"DROP FUNCTION {f}(date);" if where == "in a reused slot" else ""}
+                CREATE FUNCTION {f}(int) RETURNS bigint IMMUTABLE RETURN $1 * 5000000000""")
+            statement = definition.format(t=t, f=f)
+            try:
+                session.run(f"{statement}; COMMIT" if begin else statement)
+            except PgError as error:  # a serializable block may have read the dropped function at its snapshot
+                equal(("40001", "BEGIN;", "in a reused slot"), (error.sqlstate, begin, where))
+                session.run("ROLLBACK")
+                session.run(statement)
+            found = migration.run(f"SET enable_seqscan = off; {query.format(t=t, f=f)}")[-1].rows
+            equal([("5000000000",)], found, f"{where}: {begin} {definition}")
+        equal(0, *cluster.cairn("check"))

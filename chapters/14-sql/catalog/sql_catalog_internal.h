@@ -61,4 +61,8 @@ enum status catalog_note_change(struct sql_catalog_view *view, const char *schem
                                 struct sql_error *error) MUST_CHECK;
 void catalog_expire(struct sql_catalog_view *view);
 
+/* As sql_catalog_view_catch_up, but also for a transaction whose snapshot cannot be old. */
+enum status catalog_renew(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,
+                          bool *moved, struct sql_error *error) MUST_CHECK;
+
 #endif

@@ -2,6 +2,7 @@
 #include "sql_catalog_probe.h"
 
 #include <ctype.h>
+#include <utlist.h>
 
 #include "codec.h"
 #include "sql_catalog_expiry.h"
@@ -70,23 +71,79 @@ static enum status probe_names(struct sql_context *context, struct txn_scan name
         if (scope > pins->missed) pins->missed = scope;
     }
     *slots = probe.slots;
-    if (!view->txn || !view->changed || !txn_has_written(view->txn, names.start, names.end))
-        return STATUS_OK;
-    return scan_slots(view->txn, names, slots, error);
+    return STATUS_OK;
 }
+
+/* ---- within a schema change ------------------------------------------------------------------ */
+
+struct sql_listed_name {
+    const char *schema, *name;
+    uint32_t slots;
+    struct sql_listed_name *next;
+};
+
+static const struct sql_listed_name *find_listed(const struct sql_definition_scope *scope,
+                                                 const char *schema, const char *name) {
+    for (const struct sql_listed_name *at = scope ? scope->names : NULL; at; at = at->next)
+        if (strcmp(at->schema, schema) == 0 && strcmp(at->name, name) == 0) return at;
+    return NULL;
+}
+
+/* The slot of a dropped function is reused, so the node's descriptor for it may be another's. */
+static enum status renew_descriptors(struct sql_catalog_view *view,
+                                     const struct sql_listed_name *listed,
+                                     struct sql_error *error) {
+    struct sql_catalog_pins pins = {0}, *outer = view->pins;
+    const struct sql_table *found;
+    enum status status = STATUS_OK;
+    bool moved;
+    view->pins = &pins;
+    for (uint32_t slot = 1; slot <= SQL_SLOTS_MAX && status == STATUS_OK; slot++) {
+        if (!(listed->slots & 1U << (slot - 1))) continue;
+        const char *key = slot == 1
+                              ? listed->name
+                              : arena_printf(view->definition->arena, "%s%u", listed->name, slot);
+        status = sql_catalog_view_find(view, listed->schema, key, &found, error);
+        if (status == STATUS_NOT_FOUND) status = STATUS_OK; /* this transaction has dropped it */
+    }
+    view->pins = outer;
+    if (status == STATUS_OK) status = catalog_renew(view, &pins, &moved, error);
+    sql_catalog_pins_release(&pins);
+    return status;
+}
+
+static enum status add_listed(struct sql_catalog_view *view, const char *schema, const char *name,
+                              uint32_t slots, struct sql_error *error) {
+    struct arena *arena = view->definition->arena;
+    struct sql_listed_name *listed = ARENA_NEW(arena, struct sql_listed_name);
+    *listed = (struct sql_listed_name){
+        .schema = arena_strdup(arena, schema), .name = arena_strdup(arena, name), .slots = slots};
+    LL_PREPEND(view->definition->names, listed);
+    return renew_descriptors(view, listed, error);
+}
+
+/* ---- the interface --------------------------------------------------------------------------- */
 
 enum status sql_catalog_probe_slots(struct sql_context *context, const char *schema,
                                     const char *name, bool fresh, uint32_t *slots,
                                     struct sql_error *error) {
+    struct sql_catalog_view *view = &context->catalog;
     struct buf end = BUF_INIT;
     *slots = 0;
     if (strncmp(schema, "pg_", strlen("pg_")) == 0) return STATUS_OK; /* these have no functions */
-    catalog_put_name_key(&end, context->catalog.database_id, schema, name);
+    catalog_put_name_key(&end, view->database_id, schema, name);
     end.len -= TERMINATOR_BYTES;
     buf_append_byte(&end, '9' + 1);
     struct txn_scan names = {
         .start = slice_of(end.data, end.len - 1), .end = buf_slice(&end), .flags = TXN_LOOSE};
-    enum status status = probe_names(context, names, fresh, slots, error);
+    const struct sql_listed_name *listed = find_listed(view->definition, schema, name);
+    if (listed) *slots = listed->slots;
+    enum status status = listed ? STATUS_OK : probe_names(context, names, fresh, slots, error);
+    if (status == STATUS_OK && !listed && fresh && view->definition)
+        status = add_listed(view, schema, name, *slots, error);
+    if (status == STATUS_OK && view->txn && view->changed &&
+        txn_has_written(view->txn, names.start, names.end))
+        status = scan_slots(view->txn, names, slots, error);
     buf_deinit(&end);
     return status;
 }

@@ -11,7 +11,9 @@
 enum status sql_catalog_probe(struct sql_context *context, const char *schema, const char *name,
                               struct sql_error *error) MUST_CHECK;
 /* The same for all slots of a function (sql_overload.h), given the name of the first. Bit 0 stands
- * for slot 1. `fresh` replaces the node's answer. */
+ * for slot 1. `fresh` replaces the node's answer. While the view has a `definition`, the first
+ * fresh answer for a name also renews its cached descriptors, and is then repeated, so that all
+ * bindings of a schema change choose among the same functions. */
 enum status sql_catalog_probe_slots(struct sql_context *context, const char *schema,
                                     const char *name, bool fresh, uint32_t *slots,
                                     struct sql_error *error) MUST_CHECK;

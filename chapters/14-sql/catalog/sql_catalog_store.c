@@ -496,7 +496,12 @@ enum status sql_catalog_view_catch_up(struct sql_catalog_view *view,
                                       const struct sql_catalog_pins *pins, bool *moved,
                                       struct sql_error *error) {
     *moved = false;
-    if (may_lag(view->txn)) TRY(sql_catalog_view_verify(view, pins, moved, error));
+    return may_lag(view->txn) ? catalog_renew(view, pins, moved, error) : STATUS_OK;
+}
+
+enum status catalog_renew(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,
+                          bool *moved, struct sql_error *error) {
+    TRY(sql_catalog_view_verify(view, pins, moved, error));
     if (!*moved) return STATUS_OK;
     /* Their names may stand for other tables now. Binding again expects those that it finds. */
     for (size_t i = 0; i < pins->count; i++) {

@@ -35,6 +35,12 @@ struct sql_owner_path {
 };
 
 /* Embedded in its owner. */
+/* The overloads that one schema change has listed (sql_catalog_probe.h). */
+struct sql_definition_scope {
+    struct arena *arena;
+    struct sql_listed_name *names;
+};
+
 struct sql_catalog_view {
     struct sql_catalog_cache *cache;
     struct txn *txn;
@@ -55,6 +61,7 @@ struct sql_catalog_view {
     uint64_t generation; /* rises with each statement, write of the catalog and rollback */
     const struct sql_owner_path *owner_path; /* the innermost; may be NULL */
     bool renamed_label; /* of an enum type, in this transaction; even if that was rolled back */
+    struct sql_definition_scope *definition; /* of the schema change that is running, or NULL */
 };
 
 enum { SQL_PATH_MAX = 16 };

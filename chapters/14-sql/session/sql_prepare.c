@@ -16,6 +16,7 @@
 #include "sql_catalog_store.h"
 #include "sql_client_text.h"
 #include "sql_database.h"
+#include "sql_ddl_object.h"
 #include "sql_domain.h"
 #include "sql_gather.h"
 #include "sql_history.h"
@@ -160,7 +161,15 @@ enum status sql_describe_explain(struct sql_session *session, struct sql_prepare
 
 enum status sql_describe_index(struct sql_session *session, struct sql_prepared *prepared,
                                struct sql_error *error) {
-    TRY(bind_names(session, prepared, prepared->statement, error));
+    struct sql_context *context = &session->context;
+    struct sql_definition_scope definition = {.arena = &prepared->arena};
+    struct sql_definition_scope *outer = context->catalog.definition;
+    struct ddl ddl = {.context = context, .arena = &prepared->arena};
+    prepared->build.objects = ddl_build(&ddl)->objects; /* which lists overloads afresh */
+    context->catalog.definition = &definition;
+    enum status status = bind_names(session, prepared, prepared->statement, error);
+    context->catalog.definition = outer;
+    TRY(status);
     return refuse_system(prepared->bound->create_index->table, error);
 }
 
