@@ -60,6 +60,7 @@ void sql_session_set_idle(struct sql_session *session, bool idle) {
     struct env *env = session->context.server->options.env;
     env_timer_stop(&activity->idle_timer);
     if (!idle) return;
+    session->outcome = SQL_OUTCOME_NONE;
     activity->state = SQL_ACTIVITY_IDLE;
     activity->state_change_us = session->context.clock.now_us(session);
     uint64_t limit_ns = session->context.state == TRANSACTION_IDLE

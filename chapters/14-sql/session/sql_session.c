@@ -349,6 +349,8 @@ static enum status commit_implicit(struct sql_session *session, struct sql_error
 enum status sql_session_sync(struct sql_session *session, struct sql_error *error) {
     if (session->context.state != TRANSACTION_IDLE) return STATUS_OK;
     sql_portals_close(session, SQL_PORTALS_ROLLBACK);
+    /* After its commit, a statement may have read the catalog to print its result. */
+    if (session->outcome == SQL_OUTCOME_COMMITTED) sql_transaction_discard(session);
     if (session->context.txn != NULL)
         TRY(commit_implicit(session, error));
     else

@@ -12,6 +12,8 @@
  *     open transaction, buffered). What was given out is never taken back: a statement is repeated
  *     after a conflict (40001) only while nothing of it, nor of its transaction, was given out.
  *  3. Every statement ends by its tag or by one error.
+ *  4. A failure is reported only if it is certain. Once a statement has sent its commit, it ends
+ *     with that commit's outcome or with 40003, whatever interrupts it.
  *
  * Functions that run statements suspend the coroutine. A session is used by one coroutine at a
  * time, except sql_session_cancel, which the loop may call. */
@@ -98,6 +100,9 @@ bool sql_session_cancel_pending(const struct sql_session *session);
 /* From the loop, when the connection is lost: the running statement ends, later ones are
  * refused. */
 void sql_session_disconnect(struct sql_session *session);
+/* True from the end of a commit that wrote, or may have, until the session is idle or begins
+ * another statement. The client must get that statement's answer before any FATAL error. */
+bool sql_session_owes_outcome(const struct sql_session *session);
 
 /* Gives the sink the notifications that are due, unless a transaction is open. The end of a script
  * and sql_session_sync do that too. False: there was nothing to do, and it has not suspended. */

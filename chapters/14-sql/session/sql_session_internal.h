@@ -8,6 +8,7 @@
 #include "sql_activity.h"
 #include "sql_context.h"
 #include "sql_escalation.h"
+#include "sql_outcome_internal.h"
 #include "sql_session.h"
 #include "time_zone.h"
 
@@ -61,6 +62,7 @@ struct sql_session {
     uint64_t statement_timeout_ns;    /* as set; 0: none */
     struct env_timer timeout;
     enum { TIMEOUT_NONE, TIMEOUT_STATEMENT, TIMEOUT_LOCK } timed_out;
+    enum sql_outcome outcome; /* until the client is told, or the next statement begins */
     bool running, user_cancel, disconnected;
 };
 

@@ -60,6 +60,7 @@ void sql_statement_begin(struct sql_session *session) {
     uint64_t limit_ns = session->statement_timeout_ns;
     session->user_cancel = false;
     session->timed_out = TIMEOUT_NONE;
+    session->outcome = SQL_OUTCOME_NONE;
     cancel_token_init(&context->cancel);
     if (session->disconnected) cancel_token_cancel(&context->cancel);
     context->request = request_init(REQUEST_NO_DEADLINE);
@@ -82,6 +83,7 @@ void sql_statement_begin(struct sql_session *session) {
 static void settle(struct sql_session *session) {
     env_timer_stop(&session->timeout);
     session->running = false;
+    session->context.request.cancel = NULL; /* it may have been cancelled during the commit */
 }
 
 enum status sql_statement_end(struct sql_session *session, enum status status,
@@ -98,6 +100,7 @@ enum status sql_statement_end(struct sql_session *session, enum status status,
     if (status != STATUS_OK && session->context.identity.hides_rows &&
         strncmp(error->sqlstate, "23", 2) == 0)
         error->detail[0] = '\0';
+    status = sql_outcome_conclude(&session->outcome, status, error);
     bool cancelled = session->timed_out || session->user_cancel || session->disconnected;
     if (!cancelled || !session->context.cancel.cancelled) return status;
     if (status != STATUS_CANCELLED && status != STATUS_DEADLINE) return status;
@@ -591,6 +594,7 @@ static enum status run_attempts(struct sql_session *session,
                                                 statement->kind != AST_COPY);
     for (struct sql_savepoint start = sql_undo_mark(session);;) {
         enum status status = attempt(session, request, suspended, tag, error);
+        if (session->outcome == SQL_OUTCOME_COMMITTED) return status; /* never write twice */
         enum next_step step = choose_step(context, statement, &retries, &status, error);
         if (step == STEP_STOP) return status;
         if (sql_escalation_begin_attempt(context, retries.conflicts + retries.restarts) &&
@@ -607,6 +611,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
                            bool *suspended, char *tag, struct sql_error *error) {
     struct sql_context *context = &session->context;
     *suspended = false;
+    if (session->disconnected) return sql_error_from_status(error, STATUS_CANCELLED);
     if (sql_statement_is(request->prepared->statement, SQL_CONTROL)) {
         TRY(sql_history_enter(session, request, error));
         if (context->state == TRANSACTION_FAILED &&

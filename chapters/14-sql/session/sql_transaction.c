@@ -124,7 +124,10 @@ enum status sql_transaction_commit(struct sql_session *session, const struct sql
     sql_portals_close(session, SQL_PORTALS_SUSPENDED);
     enum status status = before_commit(session, error);
     bool held = status == STATUS_OK;
-    if (held && context->txn != NULL) status = txn_commit(context->txn, &lower);
+    if (held && context->txn != NULL) {
+        status = txn_commit(context->txn, &lower);
+        if (txn_commit_timestamp(context->txn) != 0) session->outcome = SQL_OUTCOME_COMMITTED;
+    }
     if (status == STATUS_OK) sql_settings_end_transaction(session, true);
     if (context->txn == NULL) return STATUS_OK;
     sql_counters_end_transaction(context, status == STATUS_OK);

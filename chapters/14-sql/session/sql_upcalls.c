@@ -18,8 +18,12 @@ static struct txn *begin(struct sql_context *context) {
     return sql_transaction_begin(sql_session_of(context));
 }
 
+/* In the middle of a statement, whose own result tells whether it has taken effect. */
 static enum status commit(struct sql_context *context, struct sql_error *error) {
-    return sql_transaction_commit(sql_session_of(context), NULL, error);
+    struct sql_session *session = sql_session_of(context);
+    TRY(sql_transaction_commit(session, NULL, error));
+    session->outcome = SQL_OUTCOME_PROVISIONAL;
+    return STATUS_OK;
 }
 
 static void rollback(struct sql_context *context) {

@@ -8,7 +8,7 @@
 enum { MESSAGES_PER_SLICE = 32 };
 
 void pg_report_fatal(struct pg_connection *connection, const struct sql_error *error) {
-    if (connection->muted) buf_clear(&connection->out);
+    pg_flush(connection);
     connection->muted = false;
     pg_put_error(&connection->out, "FATAL", error);
     pg_flush(connection);
@@ -155,7 +155,7 @@ static void converse(struct pg_connection *connection) {
             pg_report_fatal(connection, &error);
             return;
         }
-        if (pg_write_some(connection) == STATUS_CLOSED) return;
+        if (pg_write_some(connection) == STATUS_CLOSED && !pg_sync_is_next(connection)) return;
         if (!connection->at_work && connection->farewell.sqlstate[0]) return;
         if (++connection->in_a_row < MESSAGES_PER_SLICE) continue;
         connection->in_a_row = 0;

@@ -30,7 +30,8 @@ struct pg_connection {
     bool ending;  /* read no more messages: shutdown, or too late with the first ones */
     bool at_work; /* from a message until the client is told that no transaction is open */
     struct sql_error farewell; /* why, if it is we who end it; sent as FATAL */
-    bool muted;                /* terminated: no output but the farewell is sent */
+    bool muted;                /* terminated: only `answered_bytes` and an owed outcome are sent */
+    size_t answered_bytes;     /* of `out`: the answers to statements that have completed */
     unsigned in_a_row;         /* messages since it last waited for one, or let others run */
     size_t read_limit;
     struct buf message; /* the message in hand: input may move while it is worked on */
@@ -78,7 +79,8 @@ void pg_server_forget(struct pg_connection *connection);
 extern const struct stream_handler pg_stream_handler;
 
 /* Each waits for a whole message and copies it: it is valid until the next read. Output is handed
- * over first. CLOSED: the client is gone, or connection->ending. INVALID, and TOO_LARGE of the
+ * over first. CLOSED: the client is gone, or connection->ending; a Sync that completes the answer
+ * to a commit is still read. INVALID, and TOO_LARGE of the
  * first message: `error` says what is wrong, and the connection must end. TOO_LARGE of another: it
  * was dropped as it came; out->type and `error` are set. */
 enum status pg_read_startup(struct pg_connection *connection, struct pg_startup *out,

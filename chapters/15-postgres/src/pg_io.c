@@ -42,20 +42,34 @@ static bool is_cancelled(const struct pg_connection *connection) {
     return connection->session && sql_session_cancel_pending(connection->session);
 }
 
+/* Invariant 7. */
+static bool owes_outcome(const struct pg_connection *connection) {
+    return connection->session && sql_session_owes_outcome(connection->session);
+}
+
 /* ---- out ------------------------------------------------------------------------------------ */
 
 void pg_flush(struct pg_connection *connection) {
     struct sql_converter *converter =
         connection->session ? sql_session_converter(connection->session) : NULL;
+    if (connection->muted && !owes_outcome(connection))
+        connection->out.len = connection->answered_bytes;
     if (converter) pg_encode_messages(converter, &connection->out);
-    if (connection->stream && connection->out.len > 0 && !connection->muted)
+    if (connection->stream && connection->out.len > 0)
         stream_write(connection->stream, buf_slice(&connection->out));
     buf_clear(&connection->out);
+    connection->answered_bytes = 0;
     connection->holds_bind_complete = false;
 }
 
+/* A connection that is ending sends the result of a commit, but does not wait for its client. */
+static bool takes_output(const struct pg_connection *connection) {
+    if (!connection->stream) return false;
+    return !connection->ending || (owes_outcome(connection) && stream_writable(connection->stream));
+}
+
 enum status pg_write_some(struct pg_connection *connection) {
-    if (!connection->stream || connection->ending) return STATUS_CLOSED;
+    if (!takes_output(connection)) return STATUS_CLOSED;
     if (connection->out.len < OUT_BYTES) return STATUS_OK;
     return pg_write_all(connection);
 }
@@ -69,7 +83,7 @@ enum status pg_write_all(struct pg_connection *connection) {
            !stream_writable(connection->stream))
         status = is_cancelled(connection) ? STATUS_CANCELLED : co_await();
     connection->awaiting = PG_AWAIT_NOTHING;
-    return connection->stream && !connection->ending ? status : STATUS_CLOSED;
+    return takes_output(connection) ? status : STATUS_CLOSED;
 }
 
 void pg_count_memory(struct pg_connection *connection) {
@@ -226,7 +240,8 @@ static bool has_room(const struct pg_connection *connection, size_t size_bytes,
 enum status pg_read_message(struct pg_connection *connection, struct pg_message *out,
                             struct sql_error *error) {
     for (;;) {
-        if (!connection->stream || connection->ending) return STATUS_CLOSED;
+        bool owes_sync = owes_outcome(connection) && pg_sync_is_next(connection);
+        if (!connection->stream || (connection->ending && !owes_sync)) return STATUS_CLOSED;
         struct slice input = stream_input(connection->stream);
         if (input.len == 0 && sql_session_deliver(connection->session)) continue;
         size_t size_bytes;

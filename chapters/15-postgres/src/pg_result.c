@@ -79,7 +79,9 @@ static enum status on_tag(void *arg, const char *tag) {
         pg_put_command_complete(&connection->out, tag);
     else
         pg_put_empty_query(&connection->out);
-    return pg_write_some(connection);
+    connection->answered_bytes = connection->out.len;
+    enum status status = pg_write_some(connection);
+    return sql_session_owes_outcome(connection->session) ? STATUS_OK : status; /* invariant 7 */
 }
 
 static void on_notice(void *arg, enum sql_notice_severity severity,

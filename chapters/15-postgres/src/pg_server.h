@@ -6,7 +6,7 @@
  * clear text; a secure node handles the request before it gets here. Without an authenticator,
  * every client is trusted.
  *
- * Left out, each with a clear error: COPY, function calls, replication, protocol 2.
+ * Left out, each with a clear error: function calls, replication, protocol 2.
  *
  * Invariants
  *  1. Every Query and every Sync is answered by one ReadyForQuery, after all that it caused.
@@ -15,7 +15,9 @@
  *  4. A client that does not read its rows stops its own statement, and nothing else.
  *  5. A cancel request needs the key that only the connection's client was told.
  *  6. max_connections clients have places, and max_strangers who have not said who they are. The
- *     oldest stranger makes room for the next; a client that finds no place is told so (53300). */
+ *     oldest stranger makes room for the next; a client that finds no place is told so (53300).
+ *  7. The end of a connection hides no commit. The client first gets that commit's result or 40003,
+ *     then ReadyForQuery if it has asked for it, and only then the FATAL error. */
 #ifndef CAIRN_PG_SERVER_H
 #define CAIRN_PG_SERVER_H
 
