@@ -256,6 +256,6 @@ PROPERTY_TEST("2.3", 4, votes_never_change_and_latches_last_until_the_decision, 
     run_voters(false);
 }
 
-PROPERTY_TEST("3.4", 1, probes_and_new_leaders_change_no_vote_and_lose_no_latch, 100) {
+PROPERTY_TEST("3.1", 1, probes_and_new_leaders_change_no_vote_and_lose_no_latch, 100) {
     run_voters(true);
 }

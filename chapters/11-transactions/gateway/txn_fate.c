@@ -30,15 +30,21 @@ enum txn_fate txn_round_fate(const struct txn_round *round, hlc_timestamp *times
     return fate;
 }
 
+/* txn_round_fate for a range that may have probed only its parent and itself. Two that are prepared
+ * say nothing about the rest. */
+static enum txn_fate fate_of_probes(const struct txn_round *round, bool asked_all,
+                                    hlc_timestamp *timestamp) {
+    enum txn_fate fate = txn_round_fate(round, timestamp, NULL);
+    if (fate != TXN_FATE_COMMITTED || asked_all) return fate;
+    return round->parts[0].outcome == CAIRN__TXN_OUTCOME__TXN_PREPARED ? TXN_FATE_OPEN : fate;
+}
+
 /* A range has probed, and all have answered or failed to. If that settles it, it tells them.
  * Unless it has `asked_all`, the first part is its parent and the second is itself. */
 enum txn_fate txn_round_resolve(const struct txn_round *round, bool asked_all, struct kv *kv,
                                 struct env *env, struct txn_id commit_id) {
     hlc_timestamp timestamp;
-    enum txn_fate fate = txn_round_fate(round, &timestamp, NULL);
-    if (fate == TXN_FATE_COMMITTED && !asked_all &&
-        round->parts[0].outcome == CAIRN__TXN_OUTCOME__TXN_PREPARED)
-        return TXN_FATE_OPEN; /* two that are prepared say nothing about the rest */
+    enum txn_fate fate = fate_of_probes(round, asked_all, &timestamp);
     if (fate == TXN_FATE_COMMITTED || fate == TXN_FATE_ABORTED)
         txn_round_decide(round, kv, env, commit_id, timestamp);
     return fate;
