@@ -91,7 +91,7 @@ static void expect_handed_over(struct word_port *w, struct raw_peer *peer,
                  said);
 }
 
-TEST("1.3", 1, each_protocol_gets_its_streams_with_all_their_bytes) {
+TEST("1", 1, each_protocol_gets_its_streams_with_all_their_bytes) {
     struct word_port w;
     word_port_init(&w, NULL);
     struct raw_peer one, two;
@@ -125,7 +125,7 @@ static void type_one(void *arg) {
                     env_now_ns(typist->port->fixture.env) + NS_PER_MS);
 }
 
-TEST("1.3", 1, protocol_is_recognized_when_its_first_bytes_come_one_by_one) {
+TEST("1", 1, protocol_is_recognized_when_its_first_bytes_come_one_by_one) {
     struct word_port w;
     word_port_init(&w, NULL);
     struct typist typist = {.port = &w, .text = "GEX"};
@@ -139,7 +139,7 @@ TEST("1.3", 1, protocol_is_recognized_when_its_first_bytes_come_one_by_one) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 1, protocol_that_is_sure_does_not_wait_for_one_that_is_not) {
+TEST("1", 1, protocol_that_is_sure_does_not_wait_for_one_that_is_not) {
     struct word_port w;
     word_port_init(&w, NULL);
     struct word_protocol sure = {0};
@@ -158,7 +158,7 @@ TEST("1.3", 1, protocol_that_is_sure_does_not_wait_for_one_that_is_not) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 1, random_bytes_on_the_port_are_closed) {
+TEST("1", 1, random_bytes_on_the_port_are_closed) {
     struct word_port w;
     word_port_init(&w, NULL);
     struct prng prng;
@@ -178,7 +178,7 @@ TEST("1.3", 1, random_bytes_on_the_port_are_closed) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 2, client_that_shows_no_protocol_in_time_is_closed) {
+TEST("1", 2, client_that_shows_no_protocol_in_time_is_closed) {
     struct port_options options = port_options_default();
     options.first_bytes_timeout_ns = 30 * NS_PER_MS;
     struct word_port w;
@@ -195,7 +195,7 @@ TEST("1.3", 2, client_that_shows_no_protocol_in_time_is_closed) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 3, oldest_stranger_makes_room_for_the_next) {
+TEST("1", 3, oldest_stranger_makes_room_for_the_next) {
     struct port_options options = port_options_default();
     options.max_strangers = 2;
     struct word_port w;
@@ -214,7 +214,7 @@ TEST("1.3", 3, oldest_stranger_makes_room_for_the_next) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 3, client_that_speaks_at_once_gets_in_through_any_crowd) {
+TEST("1", 3, client_that_speaks_at_once_gets_in_through_any_crowd) {
     struct word_port w;
     word_port_init(&w, NULL);
     static struct raw_peer crowd[1200];
@@ -232,7 +232,7 @@ TEST("1.3", 3, client_that_speaks_at_once_gets_in_through_any_crowd) {
     word_port_deinit(&w);
 }
 
-TEST("1.3", 0, port_that_is_taken_is_said_to_be_in_use_and_its_owner_goes_on) {
+TEST("1", 0, port_that_is_taken_is_said_to_be_in_use_and_its_owner_goes_on) {
     struct word_port w;
     word_port_init(&w, NULL);
     struct port_options options = port_options_default();
@@ -281,7 +281,7 @@ static size_t trio_winner(void) {
 static bool trio_has_decided(void *arg) { return trio_winner() < 3 || raw_peer_closed(arg); }
 static bool trio_was_asked(void *arg) { return trio.asked || raw_peer_closed(arg); }
 
-EXHAUSTIVE_TEST("1.3", 1,
+EXHAUSTIVE_TEST("1", 1,
                 first_protocol_that_accepts_wins_and_any_undecided_one_prevents_a_rejection) {
     static const enum port_match matches[] = {PORT_NO, PORT_NEED_MORE, PORT_YES};
     static const char *const names[] = {"PORT_NO", "PORT_NEED_MORE", "PORT_YES"};
