@@ -134,15 +134,20 @@ static uint64_t next_look(const struct clock_core *core, const struct clock_even
     return event->now_ns + high_ns - CLOCK_AHEAD_NS / 2 + NS_PER_MS;
 }
 
+/* The bound to propose: CLOCK_AHEAD_NS past the wall clock, but at least ROOM above `last`. */
+static hlc_timestamp next_bound(const struct clock_core *core, uint64_t wall_ns) {
+    hlc_timestamp by_wall = hlc_from_wall(wall_ns + CLOCK_AHEAD_NS);
+    hlc_timestamp by_count = core->last + ROOM;
+    return by_wall > by_count ? by_wall : by_count;
+}
+
 /* Asks for a new bound if the old one is low, and says when to look again. */
 static void raise_bound(struct clock_core *core, const struct clock_event *event,
                         struct clock_update *update) {
     bool awake = core->asker_count > 0 || event->now_ns < core->asked_ns + AWAKE_NS;
     if (!awake) return;
     if (!core->raising && event->now_ns >= core->raise_again_ns && is_low(core, wall_of(event))) {
-        hlc_timestamp by_wall = hlc_from_wall(wall_of(event) + CLOCK_AHEAD_NS);
-        hlc_timestamp by_count = core->last + ROOM;
-        update->bound = by_wall > by_count ? by_wall : by_count;
+        update->bound = next_bound(core, wall_of(event));
         core->raising = true;
     }
     update->deadline_ns = next_look(core, event);
