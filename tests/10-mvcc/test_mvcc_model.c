@@ -6,6 +6,7 @@
 #include "codec.h"
 #include "engine_impl.h"
 #include "mvcc_fixture.h"
+#include "mvcc_internal.h"
 #include "mvcc_shelf.h"
 #include "property.h"
 #include "rpc.h"
@@ -59,6 +60,38 @@ PROPERTY_TEST("1.2", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 2
     buf_deinit(&out);
 }
 
+PROPERTY_TEST("1.3", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
+    struct slice key = draw_slice(6, NULL);
+    hlc_timestamp timestamp = draw_u64(1, HLC_MAX);
+    bool deletes = draw_bool();
+    struct slice value = deletes ? SLICE_EMPTY : draw_slice(300, NULL);
+    struct write_batch batch;
+    write_batch_init(&batch);
+    note("write_version(batch, %s, %" PRIu64 ", %s, %s)", quoted(key), timestamp,
+         deletes ? "MVCC_TOMBSTONE" : "MVCC_VALUE", quoted(value));
+    if (deletes)
+        mvcc_write_delete(&batch, key, timestamp);
+    else
+        mvcc_write_put(&batch, key, timestamp, value);
+
+    struct slice rest = write_batch_encoded(&batch);
+    struct write_op op;
+    assert_holds(1, write_batch_next(&rest, &op), "the batch is still empty");
+    assert_holds(1, op.kind == WRITE_PUT, "the batch deletes a key; a tombstone is a put");
+    struct buf encoded = BUF_INIT;
+    mvcc_encode(&encoded, key, timestamp);
+    assert_holds(1, slice_equal(buf_slice(&encoded), op.key), "the engine key is %s, not %s",
+                 quoted(op.key), quoted(buf_slice(&encoded)));
+    assert_holds(0, op.value.len > 0 && op.value.data[0] == (deletes ? MVCC_TOMBSTONE : MVCC_VALUE),
+                 "the stored value %s does not begin with its kind", quoted(op.value));
+    assert_holds(0, slice_equal(value, slice_from(op.value, 1)),
+                 "the kind byte is followed by %s, not by the value",
+                 quoted(slice_from(op.value, 1)));
+    assert_holds(1, !write_batch_next(&rest, &op), "the batch has more than one operation");
+    buf_deinit(&encoded);
+    write_batch_deinit(&batch);
+}
+
 static void add_version(struct engine *engine, size_t key, hlc_timestamp timestamp, bool deletes) {
     struct version *version = &table.versions[key][table.counts[key]++];
     struct write_batch batch;
@@ -104,7 +137,7 @@ static hlc_timestamp draw_moment(hlc_timestamp base) {
     return draw_chance(10) ? draw_u64(0, HLC_MAX) : base + draw_u64(0, 2 * VERSIONS);
 }
 
-PROPERTY_TEST("1.3", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp, 80) {
+PROPERTY_TEST("1.4", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp, 80) {
     struct shelf shelf;
     struct mvcc_points points;
     struct error error;
@@ -128,7 +161,7 @@ PROPERTY_TEST("1.3", 2, a_point_read_describes_the_newest_version_at_or_below_it
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 0, a_stored_version_without_its_kind_byte_is_corruption) {
+TEST("1.4", 0, a_stored_version_without_its_kind_byte_is_corruption) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version out;
@@ -183,7 +216,7 @@ static size_t check_scan(struct shelf *shelf, size_t first, size_t end,
     return rows;
 }
 
-RANDOM_TEST("1.5", 2, the_scan_of_the_worked_trace_yields_its_two_rows) {
+RANDOM_TEST("1.6", 2, the_scan_of_the_worked_trace_yields_its_two_rows) {
     enum { A = 1, B = 6, C, D };
     struct shelf shelf;
     shelf_start(&shelf);
@@ -197,7 +230,7 @@ RANDOM_TEST("1.5", 2, the_scan_of_the_worked_trace_yields_its_two_rows) {
     shelf_stop(&shelf);
 }
 
-PROPERTY_TEST("1.5", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
+PROPERTY_TEST("1.6", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
     struct shelf shelf;
     harness_memory_tmpdir();
     shelf_start(&shelf);

@@ -57,7 +57,7 @@ static struct mvcc_scan_options at(hlc_timestamp timestamp) {
 
 /* ---- one key --------------------------------------------------------------------------------- */
 
-TEST("1.3", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
+TEST("1.4", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     static const char held[] = "k was written at 10 and at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -70,7 +70,7 @@ TEST("1.3", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
+TEST("1.4", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     static const char held[] = "anna was written at 20, bert at 10";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -82,7 +82,7 @@ TEST("1.3", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
+TEST("1.4", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     static const char held[] = "k was written at 10, deleted at 20, and set to \"\" at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -95,7 +95,7 @@ TEST("1.3", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
+TEST("1.4", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -119,7 +119,7 @@ TEST("1.3", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombsto
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
+TEST("1.4", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -138,7 +138,7 @@ TEST("1.3", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
-TEST("1.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
+TEST("1.5", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "a", 10, "old");
@@ -148,7 +148,7 @@ TEST("1.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
+TEST("1.5", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
     static const char held[] = "a, b and c were written, then b was deleted";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -162,7 +162,7 @@ TEST("1.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones)
     shelf_stop(&shelf);
 }
 
-TEST("1.5", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
+TEST("1.6", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     static const char held[] = "both had 100 at 10; 30 moved at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -176,7 +176,7 @@ TEST("1.5", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     shelf_stop(&shelf);
 }
 
-TEST("1.5", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
+TEST("1.6", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
     static const char held[] = "c and d were written at 10; a, b, c, cc and e at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -191,7 +191,7 @@ TEST("1.5", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_
     shelf_stop(&shelf);
 }
 
-TEST("1.5", 0, a_scan_knows_whether_it_has_passed_something_newer) {
+TEST("1.6", 0, a_scan_knows_whether_it_has_passed_something_newer) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "k", 10, "old");
@@ -208,7 +208,7 @@ TEST("1.5", 0, a_scan_knows_whether_it_has_passed_something_newer) {
     shelf_stop(&shelf);
 }
 
-TEST("1.5", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
+TEST("1.6", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
     enum { ROWS = 20, VERSIONS = 1000, MOVES_A_ROW = 16 };
     struct shelf shelf;
     char key[16];

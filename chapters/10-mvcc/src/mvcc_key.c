@@ -56,6 +56,7 @@ static size_t prefix_length(struct slice key) {
 
 const struct engine_prefix mvcc_engine_prefix = {.name = "cairn.mvcc", .length = prefix_length};
 
+/* Adds one pair to the batch. Its value is the kind as one byte, followed by `value`. */
 static void write_version(struct write_batch *batch, struct slice key, hlc_timestamp timestamp,
                           enum mvcc_kind kind, struct slice value) {
     assert(timestamp > 0);

@@ -139,10 +139,13 @@ static bool takes_too_long(const struct mvcc_scan *scan) {
 static bool current(struct mvcc_scan *scan, struct slice *prefix, hlc_timestamp *timestamp) {
     if (takes_too_long(scan)) return false;
     scan->value = engine_iterator_value(scan->it);
-    if (mvcc_split(engine_iterator_key(scan->it), prefix, timestamp) && scan->value.len > 0)
-        return true;
-    scan->corrupt = true;
-    return false;
+    if (!mvcc_split(engine_iterator_key(scan->it), prefix, timestamp) || scan->value.len == 0) {
+        scan->corrupt = true;
+        return false;
+    }
+    /* A reverse scan also looks at the next key before it passes it; see skip_backward. */
+    if (*timestamp > scan->timestamp && !scan->reverse) scan->met_newer = true;
+    return true;
 }
 
 static bool same_key(const struct mvcc_scan *scan, struct slice prefix) {
@@ -191,7 +194,6 @@ static bool skip_forward(struct mvcc_scan *scan, struct slice *prefix, hlc_times
  * if there is none, to the newest of the next key. *prefix and *version tell where it stands then.
  * False at the end. A few steps at most, then a seek (invariant 3). */
 static bool find_visible(struct mvcc_scan *scan, struct slice *prefix, hlc_timestamp *version) {
-    scan->met_newer = true;
     for (int steps = 1; *version > scan->timestamp && same_key(scan, *prefix); steps++) {
         if (steps < MAX_STEPS)
             move(scan, engine_iterator_next(scan->it));
