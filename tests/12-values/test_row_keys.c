@@ -166,30 +166,30 @@ TEST("1.2", 0, a_column_leaves_those_before_it_alone) {
     }
 }
 
-/* ---- put_ordered_numeric --------------------------------------------------------------------- */
+/* ---- decimals -------------------------------------------------------------------------------- */
 
-TEST("1.3", 1, decimals_above_zero_sort_by_weight_and_then_by_digits) {
+TEST("1.2", 1, decimals_above_zero_sort_by_weight_and_then_by_digits) {
     expect_order(row_key_put, SQL_NUMERIC,
                  VALUES("0", "1e-9", "0.5", "1", "1.5", "2", "255", "256", "9999", "10000",
                         "Infinity", "NaN"));
 }
 
-TEST("1.3", 1, below_zero_the_larger_magnitude_comes_first) {
+TEST("1.2", 1, below_zero_the_larger_magnitude_comes_first) {
     expect_order(row_key_put, SQL_NUMERIC,
                  VALUES("-Infinity", "-10000", "-9999", "-2", "-1.5", "-1", "-0.5", "0"));
 }
 
-TEST("1.3", 3, a_zero_digit_is_not_the_end_of_a_decimal) {
+TEST("1.2", 3, a_zero_digit_is_not_the_end_of_a_decimal) {
     expect_an_end(SQL_NUMERIC, "1", "1.00000001");
     expect_an_end(SQL_NUMERIC, "-1", "-1.00000001");
 }
 
-TEST("1.3", 2, zeros_behind_the_point_change_no_key) {
+TEST("1.2", 2, zeros_behind_the_point_change_no_key) {
     expect_same_key(SQL_NUMERIC, "1.5", "1.50000");
     expect_same_key(SQL_NUMERIC, "0", "0.00");
 }
 
-TEST("1.3", 0, the_worked_trace_of_lesson_1_holds) {
+TEST("1.2", 0, the_worked_trace_of_lesson_1_holds) {
     assert_string_equal("  01 61 62 00 01   (ab)", sample_of(put_in_order, SQL_TEXT, "ab").shown);
     assert_string_equal("  01 7f ff ff ff ff ff ff fe   (-2)",
                         sample_of(put_in_order, SQL_INT4, "-2").shown);
@@ -200,7 +200,7 @@ TEST("1.3", 0, the_worked_trace_of_lesson_1_holds) {
                         sample_of(put_in_order, SQL_INT4, "-2").shown);
 }
 
-TEST("1.3", 0, a_scan_reads_a_decimal_back_from_its_key) {
+TEST("1.2", 0, a_scan_reads_a_decimal_back_from_its_key) {
     expect_read_back(row_key_put, SQL_NUMERIC, "12345.6");
     expect_read_back(row_key_put, SQL_NUMERIC, "-0.00012");
     expect_read_back(row_key_put, SQL_NUMERIC, "0");

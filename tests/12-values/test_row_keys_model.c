@@ -127,7 +127,7 @@ static struct row_order draw_order(void) {
     return (struct row_order){descending, draw_bool()};
 }
 
-/* A jsonb may contain decimals, so it waits for the third function. */
+/* A jsonb may contain decimals, and is tested with them. */
 PROPERTY_TEST("1.1", 1, the_keys_of_any_two_values_compare_as_the_values_do, 2000) {
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], NULL);
 }
@@ -137,7 +137,7 @@ PROPERTY_TEST("1.2", 1, the_keys_of_any_two_values_follow_the_order_of_their_col
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], &order);
 }
 
-PROPERTY_TEST("1.3", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
+PROPERTY_TEST("1.2", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
     struct row_order order = draw_order();
     check_pair(draw_chance(10) ? SQL_JSONB : SQL_NUMERIC, &order);
 }

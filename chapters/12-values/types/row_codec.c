@@ -29,17 +29,30 @@ bool row_key_read_prefix(struct slice key, uint64_t *table_id, uint32_t *index_i
     return reader_ok(&reader);
 }
 
-void row_key_put(struct buf *out, const struct sql_datum *value) {
-    struct sql_length length;
-    put_u8(out, value->is_null ? KEY_NULL : KEY_VALUE);
-    if (value->is_null) return;
+/* Appends a value whose stored form does not sort, or is not unique: a decimal, an interval, or a
+ * type such as char(n). Returns false, and appends nothing, for any other. */
+static bool put_normalized(struct buf *out, const struct sql_datum *value) {
     sql_sorted_bytes *sorted = sql_type_sorted_bytes(value->type);
+    enum sql_storage storage = sql_type_storage(value->type);
     if (sorted != NULL) {
         struct buf scratch = BUF_INIT;
         put_ordered_bytes(out, sorted(value, &scratch));
         buf_deinit(&scratch);
-        return;
+    } else if (storage == SQL_STORE_NUMERIC) {
+        put_ordered_numeric(out, &value->numeric);
+    } else if (storage == SQL_STORE_INTERVAL) {
+        struct sql_length length = sql_interval_length(value->interval);
+        put_ordered_i64(out, length.days);
+        put_ordered_i64(out, length.us);
+    } else {
+        return false;
     }
+    return true;
+}
+
+void row_key_put(struct buf *out, const struct sql_datum *value) {
+    put_u8(out, value->is_null ? KEY_NULL : KEY_VALUE);
+    if (value->is_null || put_normalized(out, value)) return;
     switch (sql_type_storage(value->type)) {
     case SQL_STORE_INT:
         put_ordered_i64(out, value->integer);
@@ -50,17 +63,12 @@ void row_key_put(struct buf *out, const struct sql_datum *value) {
     case SQL_STORE_BOOL:
         put_u8(out, value->boolean);
         break;
-    case SQL_STORE_NUMERIC:
-        put_ordered_numeric(out, &value->numeric);
-        break;
-    case SQL_STORE_INTERVAL:
-        length = sql_interval_length(value->interval);
-        put_ordered_i64(out, length.days);
-        put_ordered_i64(out, length.us);
-        break;
     case SQL_STORE_BYTES:
         put_ordered_bytes(out, value->text);
         break;
+    case SQL_STORE_NUMERIC:
+    case SQL_STORE_INTERVAL:
+        break; /* always normalized */
     }
 }
 
