@@ -174,7 +174,9 @@ static const struct ast_statement *parse_statement(struct arena *arena, const ch
     struct ast_script script;
     struct sql_error error = {0};
     enum status status = sql_parse(arena, slice_of_string(text), &script, &error);
-    assert_holds(3, status == STATUS_OK, "%s\nis valid, but gave %s", text, error.message);
+    assert_holds(3, status == STATUS_OK,
+                 "%s\nis valid, but gave %s\nDo FROM and WHERE each go through accept_clause?",
+                 text, error.message);
     return script.statements[0];
 }
 

@@ -38,18 +38,27 @@ void parser_from(struct parser *parser, struct ast_from ***items, size_t *count)
     } while (parser_accept_self(parser, ','));
 }
 
+/* parser_accept for the keyword that starts a clause. It first parses a rarer clause that may stand
+ * there, whether or not the keyword follows: INTO before FROM, and AS OF before WHERE. */
+static bool accept_clause(struct parser *parser, struct ast_select *select,
+                          enum sql_keyword keyword) {
+    if (keyword == KW_FROM && parser_at(parser, KW_INTO)) parser_into(parser, select);
+    if (keyword == KW_WHERE) select->has_as_of = parser_accept_as_of(parser);
+    return parser_accept(parser, keyword);
+}
+
 /* select_clauses = [targets] [into] [FROM from] [as_of]
  *                  [WHERE expression] [GROUP BY group_keys] [HAVING expression]
- * The caller has consumed SELECT, and the fields for these clauses are zero. */
+ * accept_clause parses into and as_of. The caller has consumed SELECT, and the fields for these
+ * clauses are zero. */
 void parser_select_clauses(struct parser *parser, struct ast_select *select) {
     if (parser_at_targets(parser)) parser_targets(parser, &select->targets, &select->target_count);
-    if (parser_at(parser, KW_INTO)) parser_into(parser, select);
-    if (parser_accept(parser, KW_FROM)) parser_from(parser, &select->from, &select->from_count);
-    select->has_as_of = parser_accept_as_of(parser);
-    if (parser_accept(parser, KW_WHERE)) select->where = parser_expr(parser);
-    if (parser_accept(parser, KW_GROUP)) {
+    if (accept_clause(parser, select, KW_FROM))
+        parser_from(parser, &select->from, &select->from_count);
+    if (accept_clause(parser, select, KW_WHERE)) select->where = parser_expr(parser);
+    if (accept_clause(parser, select, KW_GROUP)) {
         parser_expect(parser, KW_BY);
         parser_group_keys(parser, select);
     }
-    if (parser_accept(parser, KW_HAVING)) select->having = parser_expr(parser);
+    if (accept_clause(parser, select, KW_HAVING)) select->having = parser_expr(parser);
 }
