@@ -12,7 +12,8 @@ TYPE_WORDS = {"void", "char", "short", "int", "long", "float", "double", "signed
 
 
 def is_public(header: Path) -> bool:
-    return not header.name.endswith(("_internal.h", "_impl.h"))
+    """The headers under final/cli are the internals of a program."""
+    return not header.name.endswith(("_internal.h", "_impl.h")) and "final/cli/" not in header.as_posix()
 
 
 def without_names(parameters: str) -> str:
