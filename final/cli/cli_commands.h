@@ -25,7 +25,7 @@ struct cli_command {
     const char *flags; /* the names of those that it takes, each between blanks */
     struct {
         const char *name, *help;
-    } own_flags[4];      /* further ones, with the meaning that they have here */
+    } own_flags[5];      /* further ones, with the meaning that they have here */
     const char *refuses; /* flags of other commands for which a warning is not enough */
     const char *instead; /* what to use instead of a refused flag; or NULL */
     bool starts_nodes;   /* it passes flags on to them */
