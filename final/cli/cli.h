@@ -50,6 +50,7 @@ struct cli_options {
     unsigned nodes;       /* --nodes; what the directory remembers; 3 */
     unsigned known_nodes; /* `nodes` if they are known to form one cluster, else 1 */
     enum cli_reach reach;
+    bool borrows_port;          /* no flag names a cluster, and no node of `dir` is seen to run */
     uint16_t first_port;        /* of node 1 of the directory */
     unsigned gateways;          /* --gateways */
     bool has_gateways;          /* that flag was given */

@@ -224,7 +224,7 @@ static void start_stream(struct consumer *consumer) {
 static enum status connect_to(struct consumer *consumer, const struct cli_endpoint *node,
                               struct sql_client **out) {
     const struct cli_options *options = consumer->options;
-    if (options->reach == CLI_REACH_DIR)
+    if (cli_target_checks_each_connection(options))
         TRY(cli_target_check(options, node->port, &consumer->error));
     return sql_client_connect(consumer->env, node->host, node->port, "cairn", options->database,
                               CALL_TIMEOUT_NS, out, &consumer->error);

@@ -196,7 +196,7 @@ static void ask_members(struct rpc_context *rpc, const struct cli_nodes *cluster
     struct error error;
     seen->status = ARENA_ARRAY(&seen->arena, const NodeStatus *, cluster->count);
     for (size_t i = 0; i < cluster->count; i++) {
-        if (before != NULL && before[i] == NULL) continue;
+        if (cluster->items[i].is_silent || (before != NULL && before[i] == NULL)) continue;
         if (address_parse(cluster->items[i].address, host, &port, &error) == STATUS_OK)
             cli_ask_node(rpc, host, port, METHOD_NODE_STATUS, &asks[i]);
     }

@@ -50,8 +50,8 @@ enum { CAIRND_FLAG_FIRST_CODE = 1000 };
  * CAIRND_FLAG_FIRST_CODE plus the flag's index in the table. */
 struct option cairnd_flag_option(const char *spelling, const char *name);
 
-/* INVALID if `text`, which is --NAME=VALUE, has a value that cairnd would refuse. `certs_dir` is
- * NULL for a node without TLS. */
+/* INVALID if `text`, which is --NAME=VALUE, has a value that any build of cairnd would refuse.
+ * `certs_dir` is NULL for a node without TLS. */
 enum status cairnd_flag_check(const char *text, const char *certs_dir,
                               struct error *error) MUST_CHECK;
 

@@ -142,7 +142,7 @@ def a_restart_completes_an_interrupted_one_and_keeps_an_operator_s_drain():
 
 def forbid_writes():
     signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
-    resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
+    resource.setrlimit(resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
 
 
 @test
@@ -163,11 +163,40 @@ def a_refused_command_leaves_the_cluster_as_it_was():
     equal(before, state())
     cluster.stop()
     before = state()
-    cluster.cairn("cluster", "start", status=1, preexec_fn=forbid_writes)
     cluster.cairn("cluster", "start", "--secure", "--nodes=2", status=1)
     cluster.cairn("cluster", "start", "--secure", "--cache=plenty", status=1)
     cluster.cairn("cluster", "start", f"--certs={temporary_directory()}", status=2)
     equal(before, state())
+
+
+@test
+def only_a_founded_cluster_starts_without_its_record():
+    cluster = LocalCluster(nodes=1)
+    program = cairn_with_script("ulimit -f unlimited")  # only cairn cannot write
+    start = [program, "cluster", "start", "--nodes=1", f"--port={cluster.port}", f"--dir={cluster.directory}"]
+    equal(1, *run_program(start, preexec_fn=forbid_writes))
+    equal([], os.listdir(cluster.directory))
+    cluster.start("--retention=24h").stop()
+    code, text = run_program([*start, "--retention=48h"], preexec_fn=forbid_writes)
+    try:
+        equal(0, code, text)
+        within(text, "will not be remembered", "node 1 serves")
+        within(Path(cluster.directory, "cluster").read_text(), "--retention=24h")
+    finally:
+        cluster.stop()
+
+
+@test
+def the_cairnd_beside_cairn_decides_whether_quic_is_built_in():
+    cluster = LocalCluster(nodes=1).start("--secure")
+    restart, pids = ["cluster", "restart", "--transport=quic", f"--dir={cluster.directory}"], cluster.pids()
+    if b"SSL_new_listener" not in Path(CAIRND).read_bytes():
+        within(run_program([CAIRN, *restart])[1], "make QUIC=1")
+        equal(pids, cluster.pids())
+    # This cairnd accepts the flag, and then does without it.
+    accepting = cairn_with_script('for word; do shift; [ "$word" = --transport=quic ] || set -- "$@" "$word"; done')
+    equal(0, *run_program([accepting, *restart]))
+    cluster.stop()
 
 
 @test

@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cairntest.check import equal, test, within
+from cairntest.check import equal, needs_linux, not_within, skip, test, within
 from cairntest.etcd_tools import etcdctl
 from cairntest.local_cluster import LocalCluster
 from cairntest.ports import free_ports
@@ -18,6 +18,7 @@ from terminal import Terminal
 # Valid values for the arguments in `cairn help`; any other is given as 1.
 ARGUMENTS = {"KEY": "kept", "KEY...": "/101/1/5", "NAME": "election_timeout", "VALUE": "2s", "TABLE...": "kept",
              "RANGE": "16", "FILE": "../snapshot"}
+STARTS_OR_STOPS = ["cluster start", "cluster add", "cluster restart", "cluster stop"]
 
 
 def commands():
@@ -59,7 +60,7 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
 
     values = {"--command": "DROP TABLE kept", "--wait": "1", "--to": f"{scratch}/new", "--from": f"{scratch}/backup"}
     selections = [(scratch, [f"--port={target.port}"]), (scratch, [f"--dir={target.directory}"]),
-                  (scratch, [f"--dir={checkout}/data"]), (checkout, [])]
+                  (scratch, [f"--dir={checkout}/data"]), (checkout, ["--dir=data"])]
 
     def fault(job):
         (name, arguments, flags), (where, selection) = job
@@ -76,6 +77,7 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
         return "" if finds_no_node or "--user" not in flags else f"{' '.join(words)}: exit status {code}: {text[:80]!r}"
 
     jobs = [(command, selection) for command in commands() for selection in selections]
+    jobs += [(command, (checkout, [])) for command in commands() if command[0] in STARTS_OR_STOPS]
     assert len(jobs) >= 45 * len(selections), "the list of commands was not understood"
     with ThreadPoolExecutor(12) as pool:
         equal("", "\n".join(filter(None, pool.map(fault, jobs))))
@@ -83,6 +85,56 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
     within(run_program([CAIRN, "cluster", "start", f"--port={target.port}"], cwd=checkout)[1], "cairn backup")
     for cluster in neighbour, original:
         cluster.stop()
+
+
+@test
+def a_stopped_cluster_in_data_lends_its_port_to_one_cluster():
+    other, checkout = LocalCluster(nodes=1), temporary_directory()
+
+    def run(*words):
+        return run_program([CAIRN, *words], cwd=checkout)
+
+    equal(0, *run("cluster", "start", "--nodes=1", f"--port={other.port}"))
+    equal(0, *run("cluster", "stop"))
+    within(run("status")[1], "no node of data is running")
+    filled(other.start())
+    for words, answer in (["sql", "-c", "TABLE kept"], "(1 row)"), (["kv", "scan"], "kept"), (["status"], "1 of 1"):
+        within(run(*words)[1], answer, "is not of data")
+
+    pipes = dict(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, bufsize=1)
+    prompt, terminal = spawn([CAIRN, "kv"], cwd=checkout, **pipes), Terminal(checkout, os.environ)
+    prompt.stdin.write("put first 1\n")
+    equal("OK\n", prompt.stdout.readline())
+    converse(terminal, f"{CAIRN} sql\n", "cairn=> ")
+    other.stop()
+    try:
+        equal(0, *run("cluster", "start"))
+        equal("", prompt.communicate("put second 2\n", 60)[0])
+        for _ in range(2):  # the first may only find the connection lost
+            not_within(converse(terminal, "SELECT 111 * 111;\n", "cairn=> "), "12321")
+        equal((0, ""), run("kv", "scan"))
+    finally:
+        os.close(terminal.fd)
+        run("cluster", "stop")
+
+
+@test
+def status_finds_a_lone_survivor_and_blames_only_ports_that_listen():
+    cluster, elsewhere = LocalCluster().start("--secure"), temporary_directory()
+    certs = f"--certs={cluster.directory}/certs"
+    status = [CAIRN, "status", f"--port={cluster.port}", certs]
+    cluster.stop()
+    text = run_program(status, cwd=elsewhere)[1]
+    within(text, "no node answers")
+    not_within(text, "--nodes=")
+
+    stranger = LocalCluster(nodes=1, port=cluster.port + 1).start()
+    within(run_program(status, cwd=elsewhere)[1], "no node answers", "--nodes=3")
+    node = spawn([CAIRND, f"--port={cluster.port + 2}", f"--data={cluster.directory}/n3", certs],
+                 stderr=subprocess.DEVNULL)
+    until("node 3 answers", lambda: "1 of 3 nodes up" in run_program(status, cwd=elsewhere)[1])
+    node.kill()
+    stranger.stop()
 
 
 @test
@@ -190,15 +242,19 @@ def an_unreadable_lock_is_no_sign_of_a_running_node():
     stranger = spawn(["sleep", "600"], **user)
     Path(copy.directory, "n1.pid").write_text(f"{stranger.pid}\n")
 
-    def run_in(each, *words):
+    def run_in(each, *words, status):
         os.chmod(each.directory, 0o755)
         os.chmod(f"{each.directory}/n1/LOCK", 0)
         shutil.copy(CAIRN, each.directory)
-        return run_program(["./cairn", *words, "--dir=."], cwd=each.directory, **user)[1]
+        code, text = run_program(["./cairn", *words], cwd=each.directory, **user)
+        equal(status, code, text)
+        return text
 
-    within(run_in(cluster, "sql", "-c", "SELECT 6 * 7"), "42")
-    within(run_in(copy, "sql", "-c", "SELECT 6 * 7"), "no node of")
-    within(run_in(copy, "cluster", "stop"), "no node of")
+    within(run_in(cluster, "sql", "-c", "SELECT 6 * 7", "--dir=.", status=0), "42")
+    within(run_in(copy, "sql", "-c", "SELECT 6 * 7", "--dir=.", status=1), "this user cannot tell")
+    within(run_in(copy, "cluster", "stop", "--dir=.", status=1), "this user cannot tell")
+    os.symlink(".", f"{copy.directory}/data")
+    within(run_in(copy, "sql", "-c", "SELECT 6 * 7", status=0), "42")
     equal(None, stranger.poll())
     stranger.kill()
     cluster.stop()
@@ -242,12 +298,32 @@ def a_pid_file_counts_only_for_the_process_that_runs_in_the_directory():
 
     node = spawn([CAIRND, f"--port={cluster.port}", f"--data={lock.parent}"], stderr=subprocess.DEVNULL)
     until("the node that was started by hand serves", lambda: cluster.run("sql", "-c", "SELECT 1")[0] == 0)
-    cluster.cairn("cluster", "stop")
+    within(cluster.cairn("cluster", "stop"), "started by hand")
     equal((None, None), (stranger.poll(), node.poll()))
     pid_file.write_text(f"{node.pid}\n")  # without a lock, as release 0.9 writes it
     within(cluster.cairn("cluster", "stop"), "node 1 stopped")
     equal(0, node.wait(30))
     stranger.send_signal(signal.SIGKILL)
+
+
+@test
+def a_number_from_another_pid_namespace_is_not_signalled():
+    needs_linux("/proc")
+    if not os.path.exists(f"/proc/{os.getpid()}/fd"):
+        skip("/proc is not mounted")
+    cluster, stranger = LocalCluster(nodes=1).start(), spawn(["sleep", "600"])
+    files, pid = [Path(cluster.directory, name) for name in ("n1.pid", "n1/LOCK")], cluster.pid(1)
+    try:
+        for file in files:  # as a node in a container writes them; both stay locked
+            file.write_text(f"{stranger.pid}\n")
+        with ThreadPoolExecutor() as pool:
+            for text in pool.map(lambda action: cluster.cairn("cluster", action, status=1), ["stop", "start"]):
+                within(text, "cannot be identified")
+        equal((None, f"{stranger.pid}\n"), (stranger.poll(), files[0].read_text()))
+    finally:
+        files[0].write_text(f"{pid}\n")
+    within(cluster.cairn("cluster", "stop"), "node 1 stopped")
+    stranger.kill()
 
 
 @test

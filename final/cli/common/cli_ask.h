@@ -34,6 +34,7 @@ struct cli_node {
     uint64_t id;
     const char *address;
     bool gateway;
+    bool is_silent; /* a call to it has just timed out */
 };
 
 struct cli_nodes {

@@ -18,9 +18,9 @@ static const char *check_port(const void *options, uint16_t port) {
 struct cairn *cli_client_open(const struct cli_options *options) {
     struct buf list = BUF_INIT;
     struct cli_endpoints nodes;
-    /* The nodes of a directory come and go, so they are checked at each connection instead. */
+    bool checks_later = cli_target_checks_each_connection(options);
     struct cli_options unchecked = *options;
-    if (options->reach == CLI_REACH_DIR) unchecked.reach = CLI_REACH_ALL;
+    if (checks_later) unchecked.reach = CLI_REACH_ALL;
     if (!cli_endpoints_parse(&unchecked, &nodes)) return NULL;
     for (size_t i = 0; i < nodes.count; i++) {
         const struct cli_endpoint *node = &nodes.items[i];
@@ -34,7 +34,7 @@ struct cairn *cli_client_open(const struct cli_options *options) {
         (void)fputs("cairn: --host and --port do not form an address\n", stderr);
         return NULL;
     }
-    for (size_t i = 0; options->reach == CLI_REACH_DIR && i < client->endpoint_count; i++) {
+    for (size_t i = 0; checks_later && i < client->endpoint_count; i++) {
         client->endpoints[i].check_port = check_port;
         client->endpoints[i].check_arg = options;
     }
@@ -51,6 +51,7 @@ uint64_t cli_client_ask_cluster_id(const struct cli_options *options, unsigned p
     node.port = (uint16_t)port;
     node.known_nodes = 1;
     node.reach = CLI_REACH_ALL;
+    node.borrows_port = false;
     struct cairn *client = cli_client_open(&node);
     if (client == NULL) return 0;
     enum cairn_status status;

@@ -23,6 +23,53 @@ void cli_target_remember(uint64_t cluster_id) {
     if (known_cluster_id == 0) known_cluster_id = cluster_id;
 }
 
+static void on_probe_open(void *arg, struct stream *stream) {
+    struct cli_ask *probe = arg;
+    probe->answered = true;
+    stream_close(stream);
+    env_stop(probe->env);
+}
+
+static void on_probe_close(void *arg, struct stream *stream, enum status reason) {
+    struct cli_ask *probe = arg;
+    (void)stream, (void)reason;
+    probe->answered = true;
+    probe->status = STATUS_UNAVAILABLE;
+    env_stop(probe->env);
+}
+
+static bool accepts_connections(const struct cli_options *options, unsigned port) {
+    static const struct stream_handler handler = {.on_open = on_probe_open,
+                                                  .on_close = on_probe_close};
+    struct talk talk;
+    begin_talk(&talk, options);
+    struct cli_ask probe = {.env = talk.rpc.env};
+    (void)env_dial(probe.env, options->host, (uint16_t)port, CLI_ANSWER_TIMEOUT_NS, &handler,
+                   &probe);
+    while (!probe.answered)
+        env_run(probe.env);
+    (void)end_talk(&talk, STATUS_OK);
+    return probe.status == STATUS_OK;
+}
+
+void cli_target_borrow_port(struct cli_options *options) {
+    if (options->reach != CLI_REACH_DIR || cli_process_any_runs(options)) return;
+    if (!cli_process_any_is_unknown(options)) {
+        /* A node takes its lock before its port, so this order also allows for one that starts. */
+        if (!accepts_connections(options, options->port) || cli_process_any_runs(options)) return;
+        (void)fprintf(stderr,
+                      "cairn: the cluster in %s is stopped; the node at port %u is not of %s\n",
+                      options->dir, options->port, options->dir);
+        options->known_nodes = 1;
+    }
+    options->reach = CLI_REACH_SAME_CLUSTER;
+    options->borrows_port = true;
+}
+
+bool cli_target_checks_each_connection(const struct cli_options *options) {
+    return options->reach == CLI_REACH_DIR || options->borrows_port;
+}
+
 /* In secure mode, a node refuses the RPC connections of everyone but the administrator. */
 static bool is_refused(const struct cli_options *options, const struct cli_ask *ask) {
     return options->certs != NULL &&
@@ -43,17 +90,33 @@ void cli_target_identify(const struct cli_options *options, unsigned port) {
     (void)end_talk(&talk, STATUS_OK);
 }
 
-/* Whether a member, past or present, has the address in the flags. The node at `port` has listed
- * them. If it advertises that port, then its advertised host is another name for --host. */
-static bool lists_target(const struct cli_options *options, const Cairn__NodeSummaries *members,
-                         const struct rpc_identity *peer, unsigned port) {
+/* Whether `address`, which `node` has listed, is that of --host and `port`. If that node advertises
+ * the port at which it was asked, then its advertised host is another name for --host. */
+static bool is_address_of(const struct cli_options *options, unsigned port, const char *address,
+                          const NodeStatus *node, unsigned asked_port) {
     char alias[RPC_ADDRESS_MAX], host[RPC_ADDRESS_MAX];
     uint16_t number;
-    bool has_alias = address_split(peer->listen_address, alias, &number) && number == port;
-    for (size_t i = 0; members != NULL && i < members->n_nodes; i++)
-        if (address_split(members->nodes[i]->address, host, &number) && number == options->port &&
-            (strcmp(host, options->host) == 0 || (has_alias && strcmp(host, alias) == 0)))
-            return true;
+    bool has_alias = address_split(node->address, alias, &number) && number == asked_port;
+    return address_split(address, host, &number) && number == port &&
+           (strcmp(host, options->host) == 0 || (has_alias && strcmp(host, alias) == 0));
+}
+
+/* Whether a member, past or present, has the address in the flags. A node knows its peers even
+ * without a majority; only the registry knows the removed nodes. */
+static bool lists_target(struct talk *talk, const NodeStatus *node, unsigned port) {
+    const struct cli_options *options = talk->options;
+    for (size_t i = 0; i < node->n_peers; i++)
+        if (is_address_of(options, options->port, node->peers[i]->address, node, port)) return true;
+    struct cli_ask ask;
+    cli_tell_node(&talk->rpc, options->host, (uint16_t)port, METHOD_NODE_LIST, SLICE_EMPTY,
+                  ANSWER_TIMEOUT_NS, &ask);
+    const Cairn__NodeSummaries *all = NULL;
+    if (cli_ask_await(&ask, &talk->error) == STATUS_OK)
+        all = (Cairn__NodeSummaries *)rpc_unpack(&cairn__node_summaries__descriptor,
+                                                 buf_slice(&ask.reply), &talk->arena);
+    cli_asks_deinit(&ask, 1);
+    for (size_t i = 0; all != NULL && i < all->n_nodes; i++)
+        if (is_address_of(options, options->port, all->nodes[i]->address, node, port)) return true;
     return false;
 }
 
@@ -61,19 +124,18 @@ static bool shares_cluster(const struct cli_options *options, unsigned port) {
     static bool has_warned;
     struct talk talk;
     struct cli_ask ask;
+    const NodeStatus *node = NULL;
     begin_talk(&talk, options);
-    cli_tell_node(&talk.rpc, options->host, (uint16_t)port, METHOD_NODE_LIST, SLICE_EMPTY,
-                  ANSWER_TIMEOUT_NS, &ask);
-    bool shares = cli_ask_await(&ask, &talk.error) == STATUS_OK;
-    const struct rpc_identity *peer = rpc_client_peer(ask.client);
-    const Cairn__NodeSummaries *members = (Cairn__NodeSummaries *)rpc_unpack(
-        &cairn__node_summaries__descriptor, buf_slice(&ask.reply), &talk.arena);
-    shares = shares && peer != NULL &&
-             (known_cluster_id != 0 ? peer->cluster_id == known_cluster_id
-                                    : lists_target(options, members, peer, port));
+    cli_ask_node(&talk.rpc, options->host, (uint16_t)port, METHOD_NODE_STATUS, &ask);
+    if (cli_ask_await(&ask, &talk.error) == STATUS_OK)
+        node =
+            (NodeStatus *)rpc_unpack(&node_status__descriptor, buf_slice(&ask.reply), &talk.arena);
+    bool shares = node != NULL && (known_cluster_id != 0 ? node->cluster_id == known_cluster_id
+                                                         : lists_target(&talk, node, port));
     if (known_cluster_id != 0 && is_refused(options, &ask))
         shares = cli_client_ask_cluster_id(options, port) == known_cluster_id;
-    if (!shares && !has_warned && (peer != NULL || options->certs != NULL)) {
+    if (!shares && !has_warned && port != options->port &&
+        (node != NULL || (options->certs != NULL && accepts_connections(options, port)))) {
         (void)fprintf(stderr,
                       "cairn: port %u is not known to be of the same cluster as port %u; if it is, "
                       "give --nodes=%u\n",
@@ -85,6 +147,13 @@ static bool shares_cluster(const struct cli_options *options, unsigned port) {
     return shares;
 }
 
+void cli_target_mark_silent(const struct cli_options *options, unsigned port,
+                            const NodeStatus *node, unsigned asked_port, struct cli_nodes *nodes) {
+    for (size_t i = 0; i < nodes->count; i++)
+        if (is_address_of(options, port, nodes->items[i].address, node, asked_port))
+            nodes->items[i].is_silent = true;
+}
+
 static bool runs_in_dir(const struct cli_options *options, unsigned port) {
     return port >= options->first_port && cli_process_runs(options, port - options->first_port + 1);
 }
@@ -93,6 +162,11 @@ enum status cli_target_check_any(const struct cli_options *options, struct error
     if (options->reach != CLI_REACH_DIR) return STATUS_OK;
     for (unsigned k = 0; k < options->nodes; k++)
         if (runs_in_dir(options, options->port + k)) return STATUS_OK;
+    if (cli_process_any_is_unknown(options))
+        return error_set(error, STATUS_UNAVAILABLE,
+                         "this user cannot tell whether a node of %s is running; give --port "
+                         "instead of --dir",
+                         options->dir);
     if (cli_process_any_runs(options))
         return error_set(error, STATUS_UNAVAILABLE,
                          "the nodes of %s that --nodes selects are not running, but others are",
@@ -111,8 +185,11 @@ enum status cli_target_check(const struct cli_options *options, unsigned port,
         return error_set(error, STATUS_UNAVAILABLE, "the node of %s at port %u is not running",
                          options->dir, port);
     }
-    if (options->reach != CLI_REACH_SAME_CLUSTER || port == options->port) return STATUS_OK;
-    if (known_cluster_id == 0 && options->targets_local_cluster && runs_in_dir(options, port))
+    if (options->reach != CLI_REACH_SAME_CLUSTER) return STATUS_OK;
+    if (port == options->port && !(options->borrows_port && known_cluster_id != 0))
+        return STATUS_OK;
+    if (known_cluster_id == 0 && options->targets_local_cluster && !options->borrows_port &&
+        runs_in_dir(options, port))
         return STATUS_OK;
     if (shares_cluster(options, port)) return STATUS_OK;
     return error_set(error, STATUS_UNAVAILABLE, "no node of the cluster answers at port %u", port);
