@@ -8,7 +8,7 @@ LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/e
                %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_ABSENT += chapters/17-operations/security/% chapters/17-operations/backup/% %/backup.pb-c.c
 LIVE_ABSENT += %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c %/sql_functions_crypt.c
-LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) $(patsubst %,final/cli/%.c,sql/cli_answer common/cli_table sql/sql_client)
+LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) $(patsubst %,final/cli/%.c,sql/cli_answer text/cli_table connection/sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))) \
                chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) $(sort $(wildcard final/live/*.c final/live/browser/*.c))
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))

@@ -261,7 +261,7 @@ EXEMPT = {"malloc": ("lib/mem.c",), "calloc": ("lib/mem.c",), "realloc": ("lib/m
 # libcairn runs in other people's processes, without an env.
 EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", "socket"), ("final/client/client_socket.c",)))
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
-EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
+EXEMPT.update(time=("final/client/client_socket.c", "final/cli/commands/cli_cert.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
 EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
@@ -269,7 +269,7 @@ EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/gra
 EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c", "chapters/00-start/editor/terminal_watcher.c")
 EXEMPT["pthread_create"] = ("chapters/00-start/editor/terminal_watcher.c",)
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
-EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
+EXEMPT["fsync"] += ("final/cli/commands/cli_feed.c",)
 
 
 # A lesson teaches protobuf-c's own functions in plain_counter.c, whose messages have no repeated fields.
