@@ -7,6 +7,9 @@ processes), so that ports and /tmp belong to the page, absolute paths are always
 started ends with it. Elsewhere pages run one after the other, and what they started is found by a mark in its
 environment. What the programs printed comes back as JSON.
 
+A reader has usually run the README's session first. So it also runs before each page that uses the finished database,
+and leaves its stopped cluster in data/.
+
 Copying takes longer than most pages run. Where overlay mounts work, pages therefore share one copy, and each writes
 to a layer of its own.
 """
@@ -32,6 +35,8 @@ from grading import slowdown
 
 PLACE = "/tmp/cairn"           # of the clone, for who runs in it
 RUNS_SUITES = re.compile(r"^\$ .*\bmake( +(?!(node|run|help)\b)|$)", re.M)
+USES_DATABASE = re.compile(r"^\$ .*(\bbuild/cairnd?\b|\bmake +run\b(?!.* CH=[0-9]))", re.M)
+FIRST_PAGE = "README.md"
 LEFT_OUT = {"exercise", "asan", "tsan", "cov", "live", "site", "unleash", "mypy", "foreign"}  # of build/
 PAGE_LIMIT_S = 600
 SLOW_S = 1.5  # of a command: said with -v
@@ -183,12 +188,17 @@ def environment(home, mark):
                 GIT_PAGER="cat", PSQL_PAGER="cat", DEBUGINFOD_URLS="", USER="you", SHELL="/bin/bash", **{MARK: mark})
 
 
+def follows_first_page(path: str, text: str) -> bool:
+    return path != FIRST_PAGE and USES_DATABASE.search(text) is not None
+
+
 def inside(path, clone, how):
     import transcripts
     from pages import Page
 
     os.chdir(ROOT)
     page = Page(path, sys.stdin.read())
+    first_page = Page(FIRST_PAGE) if follows_first_page(path, page.text) else None
     scratch = os.path.dirname(clone)
     if os.path.islink(f"{scratch}/lower"):
         subprocess.run(overlay_command(scratch), check=True)
@@ -200,6 +210,11 @@ def inside(path, clone, how):
     if how == "inside":
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # this is process 1 here: orphans come to it
     refused, parts = None, []
+    if first_page:
+        try:
+            transcripts.Run(first_page, clone, environment(home, scratch), launcher).run()
+        except transcripts.Refused as problem:
+            sys.exit("the session of {}, which runs first, fails at line {}: {}".format(FIRST_PAGE, *problem.args))
     try:
         run = transcripts.Run(page, clone, environment(home, scratch), launcher)
         parts = run.parts

@@ -149,6 +149,8 @@ def look(page, complaints=()):
 def verdict_line(page, kept):
     text = "\n".join(line for fence in page.fences if fence.lang == "console" for line in [fence.info, *fence.content(page)])
     typed = "\n".join(step.typed or "" for fence in page.fences if fence.lang == "console" for step in transcripts.parse_steps(page, fence))
+    if clone.follows_first_page(page.path, page.text):
+        text += verdict_line(Page(clone.FIRST_PAGE), kept)
     return kept.line(page.path, verdicts.files_under(*reach(page)) + verdicts.files_named(typed), text)
 
 
