@@ -64,7 +64,8 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         browser.script("window.earlier = new Set(document.querySelectorAll('#events li'))")
         dying.kill()
         browser.wait("[...document.querySelectorAll('[data-kind=election]')].some((one) => !earlier.has(one))", "an election")
-        await_text(browser, "#verdict", "5 ranges and the timestamp oracle are under-replicated.")
+        await_text(browser, "#verdict", "The database is still serving.")
+        await_text(browser, "#remarks", f"Node {dying.number} is not answering. 5 ranges and the timestamp oracle are")
         equal(["2 of 3"] * 6, each(browser, "#tiles .tile .state"))
         equal([f"Node {dying.number}"], each(browser, ".node.down h3"))
         within(each(browser, "[data-mark=silence] title")[-1], f"Node {dying.number} stopped answering")
@@ -78,7 +79,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         await_text(browser, "#verdict", "The database is unavailable.")
         await_text(browser, "#remedy", "reconnect node {} or {}.".format(*sorted((dying.number, survivor.number))))
         survivor.start()
-        await_text(browser, "#verdict", "under-replicated")
+        await_text(browser, "#verdict", "The database is still serving.")
         equal([""], each(browser, "#remedy"))
 
         watcher.process.send_signal(signal.SIGSTOP)  # worse than a death: nothing refuses the request
@@ -116,19 +117,23 @@ def the_chart_keeps_five_minutes_and_draws_no_line_through_a_gap():
 @soak("CLUSTER_BROWSER")
 def an_outage_names_the_nodes_that_would_end_it():
     def verdict(silent, *voters, gaps=0):
-        """The voters of the timestamp oracle, the system range and two more ranges."""
+        """The voters of the timestamp oracle, the system range and two more ranges. The first one leads."""
         document = {**made_up.cluster(7, 3), "gaps": gaps}
         document["ranges"].insert(0, {**document["ranges"][0], "id": 2, "clock": True, "to": ""})
         for node in document["nodes"]:
             node["answered"] = str(node["id"]) not in silent
         for one, ids in zip(document["ranges"], voters):
             one["replicas"] = [{"node": int(k), "up": k not in silent, "lag": 0} for k in ids]
+            one["leader"] = int(ids[0])
         show(browser, document)
         return " ".join(each(browser, "#verdict, #remedy"))
 
     with Cluster(nodes=1) as cluster, Browser() as browser:
         watch(browser, cluster[1])
-        equal("Nodes 2 and 4 are not answering. ", verdict("24", "123", "12345", "145", "567"))
+        equal("The database is still serving. ", verdict("24", "123", "12345", "145", "567"))
+        within(each(browser, "#remarks")[0], "Nodes 2 and 4 are not answering.")
+        equal("The database is waiting for an election. ", verdict("1", "123", "234", "234", "567"))
+        equal("Part of the database is waiting for an election. ", verdict("5", "123", "234", "234", "567"))
         within(verdict("237", "123", "145", "145", "567"), "The database is unavailable.", "node 2 or 3.")
         within(verdict("234", "156", "12345", "156", "567"), "The database is unavailable.", "node 2 or 3 or 4.")
         within(verdict("567", "123", "123", "156", "167"), "The database is unavailable.", "any 2 of nodes 5, 6 and 7.")

@@ -93,7 +93,20 @@ const words = {
     };
   },
 
-  // The worst that is true, what would end an outage, and the rest: {mood, headline, remedy, remarks}.
+  // Whether clients are served although nodes are silent, when every range still has a majority.
+  service({ nodes, ranges }) {
+    const isSilent = (id) => nodes.some((node) => node.id === id && !node.answered);
+    const waiting = ranges.filter(({ leader }) => !leader || isSilent(leader));
+    if (waiting.length === 0) {
+      const isFull = nodes.some(({ answered, storage }) => answered && storage === "disk full");
+      return ["poor", isFull ? "The database is still serving, but writes may fail." : "The database is still serving."];
+    }
+    const isWhole = waiting.some(({ from }) => !from);
+    return ["bad", `${isWhole ? "The" : "Part of the"} database is waiting for an election.`];
+  },
+
+  // Whether the database serves if a node is silent, otherwise the worst that is true; what would end an
+  // outage; and the rest: {mood, headline, remedy, remarks}.
   verdict(cluster) {
     const outage = words.outage(cluster), said = outage ? [["bad", outage.headline]] : [];
     const ranges = (mood, state, one, many) => {
@@ -110,9 +123,10 @@ const words = {
       if (ids.length > 0) said.push([mood, `${subject} ${what}.`]);
     };
     if (cluster.gaps > 0 && !outage) said.push(["bad", "Some keys are unavailable."]);
+    if (said.length === 0 && cluster.nodes.some(({ answered }) => !answered)) said.push(words.service(cluster));
     ranges("bad", "leaderless", "has no leader", "have no leader");
-    ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
     nodes("poor", (node) => !node.answered, "not answering");
+    ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
     nodes("poor", (node) => node.storage === "damaged", "damaged");
     nodes("poor", (node) => node.storage === "disk full", "out of disk space");
     nodes("poor", (node) => node.storage === "low on disk", "low on disk space");
