@@ -19,7 +19,9 @@ LIMIT_MS, LIMIT_FACTOR = 2000, 20  # of a test: the factor times what the refere
 PATIENCE = 0.7         # the part of its limit after which a red test may only have been too slow: below harness_patience_ms
 PATIENT_MS = 30000     # a limit that no test of the reference reaches, however busy the machine is
 CHECKED_FACTOR = 4     # slower when memory is checked
-MEMORY_MB, FILES_MB = 1024, 512  # of a test; with the reference, none needs more than about 300 and 200
+# Of a test; with the reference, none needs more than about 300 and 200. An autograder sets lower ones.
+MEMORY_MB = int(os.environ.get("CAIRN_MEMORY_LIMIT_MB", "1024"))
+FILES_MB = int(os.environ.get("CAIRN_FILES_LIMIT_MB", "512"))
 HUNG_MAX = 6           # so many that did not end: the others need not be waited for
 OUTPUT_MAX = 200000    # letters that are kept of each end of what a test prints
 LINES_MAX = 300        # are shown in full: more than any story that a test tells
@@ -28,6 +30,7 @@ COLUMNS = 100
 LABEL = 17             # columns of "  what happened  "
 # ASan prints these three lines when a failed assertion jumps out of a coroutine.
 STACK_WARNING = re.compile(r"==\d+==WARNING: ASan is ignoring requested __asan_handle_no_return.*\n.*\n.*issues/189")
+PRINT = re.compile(r"(?:(?!//|/\*).)*\b(v?[fd]?printf|f?puts|putchar|perror|log_(debug|info|warn|error))\s*\(")
 BARE_ASSERTION = re.compile(r"\bassert_(true|false|null|non_null|in_range|\w+_not_equal|ptr_equal|memory_equal)\(")
 
 
@@ -68,6 +71,7 @@ class Test:
         self.step, self.invariant = self.order[0], int(invariant)
         self.passed, self.output = False, ""
         self.skipped = False  # because others hung
+        self.late = False  # it failed near its time limit, perhaps because it had waited for too long
         self.keeps_files = False  # of a failure, for the learner to look at
         self.environment = {}
         self.seeds, self.seed = [1], 1  # those to run it with, and that of its last run
@@ -119,10 +123,11 @@ class Test:
         began = time.monotonic()
         self.passed, self.output = self.run_once(self.program, limit)
         # A test that waits for an answer gives up before its limit, and says what has not come.
-        late = not self.passed and time.monotonic() - began > limit / 1000 * PATIENCE
-        if late and (longer := self.limit_under_load_ms()) > limit:
-            limit = int(longer)
+        self.late = not self.passed and time.monotonic() - began > limit / 1000 * PATIENCE
+        if self.late and (longer := self.limit_under_load_ms()) > limit:
+            limit, began = int(longer), time.monotonic()
             self.passed, self.output = self.run_once(self.program, limit)
+            self.late = not self.passed and time.monotonic() - began > limit / 1000 * PATIENCE
         if "allocated" in self.output and "Sanitizer" in self.output:
             # Stacks of allocations are taken in a hurry, and miss callers; now they are worth their time.
             again = self.run_once(self.program, max(limit, LIMIT_MS * 5), ":fast_unwind_on_malloc=0")
@@ -223,6 +228,16 @@ class Test:
         end = next((number for number, line in enumerate(lines, 1) if line.endswith(": error: Failure!")), len(lines))
         return [*lines[:FIRST_LINES], f"... (all that it prints: {self.program} --no-fork {self.name})", *lines[max(end - LAST_LINES, FIRST_LINES):end]]
 
+    def advice_on_prints(self):
+        """If it may have run out of time or space because the learner's code prints."""
+        runs_exercise = f"/learner/{self.chapter.name}/" in self.program  # and not a lab, an exam or a mutant
+        places = added_prints(self.chapter, self.step) if runs_exercise and (self.hung or self.late) else []
+        if not places:
+            return []
+        return [f"your code prints, at {places[0]}" + (f" and {len(places) - 1} more" if places[1:] else "") + ".",
+                "That alone can use up the time or space of a test that calls it very often.",
+                "Remove the prints, and grade again."]
+
     def what_happened(self):
         """Lines for a person: what went wrong, with expected and actual, and where."""
         if self.todo:
@@ -231,7 +246,7 @@ class Test:
             return [self.verdict]
         if self.hung:
             return [f"{self.verdict} (the reference takes {self.reference_ms() / 1000:.3f} s)",
-                    *stacks(self.printed, "it was in:")]
+                    *stacks(self.printed, "it was in:"), *self.advice_on_prints()]
         found = sanitizer_report(self.printed)
         if found:
             return found
@@ -239,7 +254,21 @@ class Test:
         lines = [self.verdict, *printed]
         if self.verdict == "an assertion failed":
             lines = [re.sub(r": error: Failure!$", "", line) for line in printed] or lines
-        return [re.sub("^kept: ", "its files: ", line) for line in lines]
+        return [*(re.sub("^kept: ", "its files: ", line) for line in lines), *self.advice_on_prints()]
+
+
+def added_prints(chapter, step):
+    """The places at which the learner's files print and the reference's do not, those of the step's own files first."""
+    own, hidden, places = chapter.files_of([step]), chapter.hidden_files(step), []
+    for file in sorted(chapter.files, key=lambda file: file not in own):
+        path = f"{chapter.learner}/{file}"
+        if file in hidden or not os.path.exists(path):
+            continue
+        given = {line.strip() for line in chapter.reference(file).split("\n")}
+        lines = read(path).split("\n")
+        places += [f"{file}:{number}" for number, line in enumerate(lines, 1)
+                   if PRINT.match(line) and line.strip() not in given]
+    return places
 
 
 # ---- a sanitizer's report, as short as it helps --------------------------------------------------

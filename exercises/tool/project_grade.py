@@ -19,6 +19,7 @@ from project_trace import FAULTS, Kind, Line, last_line, read_end, read_trace
 
 CPU_LIMIT_S = 20
 OUTPUT_BYTES_READ = 64_000  # from the end; an endless loop can fill the file
+MUCH_OUTPUT_BYTES = 1_000_000  # less than `shorten` keeps
 KINDS_BY_STATUS = {-signal.SIGXCPU: Kind.CPU_LIMIT, -signal.SIGXFSZ: Kind.OUTPUT_LIMIT,
                    OUT_OF_MEMORY: Kind.MEMORY_LIMIT}
 REQUESTS_SHOWN, FAULTS_SHOWN, FRAMES_SHOWN = 8, 10, 6
@@ -161,8 +162,10 @@ def describe_exit(status: int, output: Path, frames: list[Frame], subject: str =
     assertion = re.search(r"Assertion .*\Z", text.strip())  # as the C library prints it
     if status == -signal.SIGXCPU:
         cause = f"used {CPU_LIMIT_S} s of CPU time. Look for an endless loop or a storm of messages"
+        if output.stat().st_size >= MUCH_OUTPUT_BYTES:
+            cause += ". It also printed a lot, which takes time: remove the prints, and grade again"
     elif status == -signal.SIGXFSZ:
-        cause = f"printed or logged more than {FILE_LIMIT_MB} MB. Look for an endless loop"
+        cause = f"printed or logged more than {FILE_LIMIT_MB} MB. Look for an endless loop, or remove the prints"
     elif status == OUT_OF_MEMORY:
         cause = f"used more than {MEMORY_LIMIT_MB} MB of memory. Look for an endless loop or a leak"
     elif status == -signal.SIGABRT and assertion:

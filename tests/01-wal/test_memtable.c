@@ -358,15 +358,22 @@ TEST("1.2", 4, searches_take_a_logarithmic_number_of_steps) {
 }
 
 /* A signal handler is a reader that runs between any two of the writer's instructions, also on a
- * machine with one core. */
+ * machine with one core. It must not call a function that the learner writes: a printf there would
+ * deadlock with the one that it has interrupted. So it scans the table, and does not search. */
 static struct memtable *_Atomic interrupted_table;
 static volatile sig_atomic_t reads, keys_missed;
 
 static void read_in_handler(int signal_number) {
+    enum { NODES_MAX = 4 }; /* two of b, then c and d */
+    bool saw_b = false, saw_d = false;
+    struct memtable_iterator it = memtable_iterator_of(interrupted_table);
     (void)signal_number;
-    struct slice value;
-    keys_missed += !memtable_get(interrupted_table, SLICE_LITERAL("b"), &value);
-    keys_missed += !memtable_get(interrupted_table, SLICE_LITERAL("d"), &value);
+    memtable_seek_first(&it);
+    for (int i = 0; i < NODES_MAX && memtable_valid(&it); i++, memtable_next(&it)) {
+        saw_b |= slice_equal(memtable_key(&it), SLICE_LITERAL("b"));
+        saw_d |= slice_equal(memtable_key(&it), SLICE_LITERAL("d"));
+    }
+    keys_missed += !saw_b || !saw_d;
     reads++;
 }
 
