@@ -24,6 +24,8 @@ EXERCISES = WORK / "submission"  # stands in for exercises/
 SOURCES = EXERCISES / "project" / "src"
 SHARE_BY_TARGETS_MET = (0, 0.6, 0.8, 1)
 TIME_LIMIT_S = 2200  # for everything; Gradescope allows at most 40 minutes
+# Gradescope's 768 MB must also hold Python, and the files in /dev/shm. The container may show all of its host's cores.
+LIMITS = {"CAIRN_MEMORY_LIMIT_MB": "450", "CAIRN_FILES_LIMIT_MB": "256", "CAIRN_CORES_MAX": "1"}
 OUTPUT_MAX = 20000  # characters for one test
 
 
@@ -40,7 +42,8 @@ def run_grader(script: str, *arguments: str, seconds: float) -> Json:
     """Returns the report, which has at least `error`. `script` is a file of the tool, or "" for its main program."""
     command = [sys.executable, "-B", str(Path(__file__).parent / script), *arguments, "JSON=1"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
-                          env={**os.environ, "CAIRN_EXERCISES": str(EXERCISES)}, start_new_session=True) as process:
+                          env={**os.environ, **LIMITS, "CAIRN_EXERCISES": str(EXERCISES)},
+                          start_new_session=True) as process:
         try:
             output, errors = process.communicate(timeout=seconds)
         except subprocess.TimeoutExpired:

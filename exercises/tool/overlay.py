@@ -32,6 +32,7 @@ CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", "-DARENA_REDZONE_BYTES=16", *
 DEBUG_FLAGS = ["-O0", "-fno-inline"]
 OBJECTS = f"{BUILD}/exercise/objects"
 CORES = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+CORES = min(CORES, int(os.environ.get("CAIRN_CORES_MAX", CORES)))  # an autograder has memory for one test at a time
 MAKING = threading.Lock()  # two runs of make at once would write the same files
 PROBING = threading.Lock()
 PROBE = ("#include <stdlib.h>\n"  # with an argument, it leaks

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Sequence
 
-from chapter import BUILD, MAKE, ROOT, Trouble
+from chapter import BUILD, MAKE, ROOT, Trouble, read
 from project_snippets import Sources, apply_page
 
 PROJECT = Path("exercises/project")
@@ -21,6 +21,9 @@ STAGES = {int(page.name[0]): page.stem[2:] for page in sorted(Path(ROOT, PROJECT
 REQUIRED_STAGES = range(1, 8)
 BYPASSES_ENV = re.compile(r"(f?open|openat|creat|mmap)(64)?|f(data)?sync|socket|time|clock_gettime|gettimeofday"
                           r"|s?rand(om)?|getrandom|(u|nano)?sleep|fork|pthread_create|(uv|env_uv|env_fault)_\w+")
+# The modules of lib/ that allocate for their caller, and the C library's functions that grader/heap.h stands in for.
+NODE_MODULES = ("arena", "budget", "buf", "co", "co_stack", "codec", "expect", "mem", "message")
+ALLOCATORS = ("malloc", "calloc", "realloc", "reallocarray", "strdup", "strndup", "free", "mmap", "munmap")
 WRITABLE_SECTION = re.compile(r"\.t?bss|\.t?data(?!\.rel\.ro)|\*COM\*|__DATA,__(data|bss|common|thread)|common")
 
 
@@ -155,6 +158,9 @@ def compile_folder(folder: Path) -> list[str]:
     sources = files_in(folder, "*.c")
     if not sources:
         raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
+    for path in [*sources, *files_in(folder, "*.h")]:
+        if path.is_file():
+            read(path)  # refuses UTF-16 in one sentence, where the compiler would print pages of errors
     return compile_files(sources, ["-iquote", str(folder)])
 
 
@@ -164,7 +170,8 @@ def build_program(folder: Path, name: str) -> Path:
     objects = compile_folder(folder)
     output.mkdir(exist_ok=True)
     (output / "folder").write_text(str(folder))
-    return link(folder, objects, remembered(f"project/{name}"), output / name)
+    support = remembered(f"project/{name}")
+    return link(folder, objects, support, output / name, lib_objects(support) if name == "grader" else {})
 
 
 def folder_of(program: Path) -> Path:
@@ -172,7 +179,24 @@ def folder_of(program: Path) -> Path:
     return Path(program.with_name("folder").read_text())
 
 
-def link(folder: Path, objects: list[str], support: list[str], program: Path) -> Path:
+def lib_objects(support: list[str]) -> dict[str, str]:
+    """The object file of each module of lib/."""
+    return {Path(word).stem: word for word in support if word.endswith(".o") and Path(word).parent.name == "lib"}
+
+
+def track_memory(combined: str, support: list[str], lib: dict[str, str]) -> list[str]:
+    """Makes the nodes allocate through grader/heap.h. Returns the objects to link in place of `support`."""
+    failure, joined, shared_mem = "Cannot link the grader's allocator.", f"{combined}.joined.o", f"{combined}.mem.o"
+    run_tool(["ld", "-r", "-o", joined, combined, *(lib[name] for name in NODE_MODULES)], failure)
+    renames = [f"--redefine-sym={name}=heap_{name}" for name in ALLOCATORS]
+    run_tool(["objcopy", "--keep-global-symbol=node_start", *renames, joined, combined], failure)
+    run_tool(["objcopy", "--redefine-sym=realloc=heap_resize", "--redefine-sym=free=heap_free", lib["mem"], shared_mem],
+             failure)
+    return [shared_mem if word == lib["mem"] else word for word in support]
+
+
+def link(folder: Path, objects: list[str], support: list[str], program: Path, lib: dict[str, str]) -> Path:
+    """`lib` is what lib_objects returns, or empty if the nodes are real processes."""
     # Only node_start stays global, so that the learner's names cannot collide with the grader's.
     combined, failure = f"{program}.o", f"The files in {folder}/ do not link."
     if sys.platform == "darwin":
@@ -182,5 +206,7 @@ def link(folder: Path, objects: list[str], support: list[str], program: Path) ->
         run_tool(["objcopy", "--keep-global-symbol=node_start", combined], failure)
     if not re.search(r" T _?node_start$", run_tool(["nm", combined], failure), re.M):
         raise Trouble(f"No file in {folder}/ defines node_start, which {PROJECT}/host/project.h declares.")
+    if lib and sys.platform != "darwin":  # which has no objcopy
+        support = track_memory(combined, support, lib)
     run_tool([*remembered("link"), "-o", str(program), combined, *support, "-lm"], failure)
     return program

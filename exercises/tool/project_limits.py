@@ -10,7 +10,8 @@ import time
 from pathlib import Path
 from typing import IO, Mapping, Sequence
 
-FILE_LIMIT_MB, MEMORY_LIMIT_MB = 256, 2048
+FILE_LIMIT_MB = 256
+MEMORY_LIMIT_MB = int(os.environ.get("CAIRN_MEMORY_LIMIT_MB", "2048"))  # an autograder sets a lower one
 OUT_OF_MEMORY = 256  # in place of an exit status
 CHECK_INTERVAL_S = 0.1
 LEFT_MAX_BYTES, END_KEPT_BYTES = 32 << 20, 1 << 20

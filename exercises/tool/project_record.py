@@ -26,7 +26,7 @@ from pathlib import Path
 from typing import Callable, NamedTuple, Sequence
 
 from chapter import Trouble
-from project_build import compile_files, files_in, folder_of, link, remembered
+from project_build import compile_files, files_in, folder_of, lib_objects, link, remembered
 from project_limits import run_limited
 
 SIMULATOR = "chapters/06-simulation/src"
@@ -96,7 +96,8 @@ def build_replay(program: Path) -> Path:
                            is_checked=False)
     replaced = tuple(f"/{name[:-2]}.o" for name in PROBED)
     support = [word for word in remembered("project/grader") if not word.endswith(replaced)]
-    return link(folder, own, probed + support, program.with_name("replay"))
+    lib = {**lib_objects(support), **{Path(name).stem: path for name, path in zip(PROBED, probed)}}
+    return link(folder, own, probed + support, program.with_name("replay"), lib)
 
 
 def merge_windows(windows: Sequence[Window]) -> list[Window]:

@@ -1,6 +1,7 @@
 /* cluster.c - the learner's nodes on simulated machines, and the faults that strike them. */
 #include "challenge.h"
 #include "env_sim_impl.h"
+#include "heap.h"
 #include "invariants.h"
 #include "recorder.h"
 
@@ -64,11 +65,16 @@ void cluster_note_fault(const char *kind, unsigned node, const char *text) {
     trace_event(kind, node, "", text);
 }
 
-void cluster_trace_active_node(void) {
+unsigned cluster_active_node(void) {
     unsigned active = cluster.starting_node;
-    if (active) trace_field("start", "%u", cluster.starts);
     for (unsigned node = 1; node <= cluster.size && !active; node++)
         if (cluster.sim->machines[node]->in_turn) active = node;
+    return active;
+}
+
+void cluster_trace_active_node(void) {
+    unsigned active = cluster_active_node();
+    if (cluster.starting_node) trace_field("start", "%u", cluster.starts);
     if (active) trace_field("node", "%u", active);
 }
 
@@ -108,6 +114,7 @@ static void watch_env(struct env *env) {
 static void *on_start(struct env *env, const void *options, struct error *error) {
     const struct node_config *config = options;
     struct machine *machine = &cluster.machines[config->id];
+    heap_release(config->id); /* what its last crash has left */
     env_log(env)->write_arg = machine;
     watch_env(env);
     invariants_node_starts(config->id);

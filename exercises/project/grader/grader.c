@@ -143,7 +143,7 @@ static int run(const struct scenario *scenario, const char *seed, const char *tr
         trace_field(totals[i].kind, "%u", totals[i].count);
     trace_event("passed", 0, "", scenario->requirement);
     fflush(NULL);
-    /* Skips the leak check of a sanitizer: crashed nodes are never freed. */
+    /* Skips the leak check of a sanitizer: nodes have no shutdown code. */
     _Exit(0);
 }
 

@@ -1,9 +1,9 @@
 /* grader.h - what scenarios use: a simulated cluster, clients of the text protocol, and a trace.
  *
- * One process runs one scenario with one seed and exits at the first failure, so nothing is freed.
- * Scenarios see replies, the size of the data directories, the moments of moments.h, and any
- * reports. A scenario runs on the main stack and injects the faults; its workers are coroutines on
- * the clients' machine. */
+ * One process runs one scenario with one seed and exits at the first failure, so the grader frees
+ * nothing of its own. Scenarios see replies, the size of the data directories, the moments of
+ * moments.h, and any reports. A scenario runs on the main stack and injects the faults; its workers
+ * are coroutines on the clients' machine. */
 #ifndef PROJECT_GRADER_H
 #define PROJECT_GRADER_H
 
@@ -109,7 +109,9 @@ unsigned cluster_random(unsigned low, unsigned high);
 bool cluster_is_up(unsigned node);
 /* A random node that is running. */
 unsigned cluster_running_node(void);
-/* Adds fields to the next event that name the node whose code is running, if any. */
+/* The node whose code is running, or 0. */
+unsigned cluster_active_node(void);
+/* Adds fields to the next event that name that node, if any. */
 void cluster_trace_active_node(void);
 unsigned cluster_group_of(unsigned node);
 unsigned cluster_node_of(struct env *env);
