@@ -29,7 +29,6 @@ OMITTED = re.compile("|".join([
     r"(?s:\n## For teachers\n.*)",
     r"\nNext: read chapters/\S+\n",
     r"\s\[Walkthrough\]\(\S+\)\.",
-    r", or a third of that to type along with the walkthrough",
     r"\s(?:Each|Its) command plants [^.]*\.",
     r"\n    make .* MISTAKE=.*\n",
     r"(?m:^(?:<!-- table: run|To step through).*MISTAKE=.*\n)",

@@ -12,7 +12,13 @@ static void add(void) {
                                             {"ADD n 1", "ERROR"},
                                             {"PUT n 9223372036854775806", "OK"},
                                             {"ADD n 2", "ERROR"},
-                                            {"ADD n 1", "VALUE 9223372036854775807"}};
+                                            {"ADD n 1", "VALUE 9223372036854775807"},
+                                            {"PUT n -9223372036854775807", "OK"},
+                                            {"ADD n -2", "ERROR"},
+                                            {"ADD n -1", "VALUE -9223372036854775808"},
+                                            {"PUT n 12x", "OK"},
+                                            {"ADD n 1", "ERROR"},
+                                            {"GET n", "VALUE 12x"}};
     struct client *client = client_when_ready();
     for (size_t i = 0; i < ARRAY_LEN(script); i++)
         client_expect(client, script[i][0], script[i][1]);

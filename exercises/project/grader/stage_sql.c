@@ -21,6 +21,11 @@ static void create_table(void) {
     sql_expect(client, "create table STONES(id int primary key);", "ERROR");
     sql_expect(client, "CREATE TABLE stone (id INT PRIMARY KEY", "ERROR");
     sql_expect(client, "create table stone(id int primary key);", "OK");
+    sql_expect(client, "CREATE TABLE t (a FLOAT PRIMARY KEY)", "ERROR");
+    const char *columns = "a INT PRIMARY KEY";
+    for (unsigned i = 2; i <= 16; i++)
+        columns = mem_printf("%s, c%u INT", columns, i);
+    sql_expect(client, mem_printf("CREATE TABLE wide (%s)", columns), "OK");
 }
 
 static void rows(void) {
@@ -29,6 +34,10 @@ static void rows(void) {
     sql_expect(client, "INSERT INTO stones VALUES (3, 'slate', 'heavy')", "ERROR");
     sql_expect(client, "SELECT * FROM stones", ALL_STONES);
     sql_expect(client, "SELECT * FROM stone", "ROWS");
+    sql_expect(client, "INSERT INTO stones VALUES (4, 'slate', 1), (4, 'flint', 1)", "ERROR");
+    sql_expect(client, "INSERT INTO stones VALUES (3, 'slate')", "ERROR");
+    sql_expect(client, "INSERT INTO stones VALUES (3, 'slate', 1, 1)", "ERROR");
+    sql_expect(client, "SELECT * FROM stones", ALL_STONES);
 }
 
 static void expressions(void) {

@@ -45,6 +45,25 @@ static void begin_commit(void) {
     client_expect_retrying(client, "GET m", "NONE");
 }
 
+/* The first key is deleted before the snapshot and written after it. The others go after it. */
+static void read_across_deletions(struct client *reader, struct client *writer) {
+    client_sleep(1000);
+    transaction_write(writer, keys, 1, NULL);
+    trace_event("note", writer->node, reader->topic,
+                mem_printf("client 2 has deleted %s and committed", keys[0]));
+    client_sleep(1000);
+    client_expect(reader, "BEGIN READ ONLY", "OK");
+    client_expect(reader, mem_printf("GET %s", keys[1]), "VALUE new");
+    transaction_write(writer, keys, 1, "newer");
+    transaction_write(writer, keys + 1, KEYS - 1, NULL);
+    trace_event("note", writer->node, reader->topic,
+                mem_printf("client 2 has written %s again, and deleted all other keys", keys[0]));
+    client_sleep(1000);
+    for (unsigned i = 0; i < KEYS; i++)
+        client_expect(reader, mem_printf("GET %s", keys[i]), i == 0 ? "NONE" : "VALUE new");
+    client_expect(reader, "COMMIT", "OK");
+}
+
 static void snapshot_reads(void) {
     struct client *reader = set_up(), *writer = client_new(reader->node % cluster_size() + 1);
     writer->topic = "writer";
@@ -60,6 +79,7 @@ static void snapshot_reads(void) {
     for (unsigned i = KEYS; i-- > 0;)
         client_expect(reader, mem_printf("GET %s", keys[i]), "VALUE old");
     client_expect(reader, "COMMIT", "OK");
+    read_across_deletions(reader, writer);
 }
 
 /* Each key holds a list of transaction numbers, such as "3,17,". See serializable.h. */
@@ -315,11 +335,27 @@ static void read_plain_step(struct client *client, void *key) {
     client_ask(client, mem_printf("GET %s", (const char *)key));
 }
 
+/* It begins before the outage, because BEGIN may need the group that goes down. */
+static void read_in_transaction_step(struct client *client, void *key) {
+    client->topic = "outage";
+    client->timeout_ms = TRANSACTION_TIMEOUT_MS;
+    if (reply_matches(client_ask(client, "BEGIN READ ONLY"), "OK")) {
+        client_sleep(200);
+        read_plain_step(client, key);
+    }
+    client_reconnect(client, client->node);
+}
+
 /* Clients meet the locks while one group is down, which may be the one that knows the outcome. */
 static void crash_gateway_and_group(struct client *client) {
     static unsigned round;
+    unsigned group = round % GROUPS + 1;
+    bool in_transactions = round++ / GROUPS % 2;
     crash_gateway(client);
-    cluster_crash_group(round++ % 3 + 1);
+    for (unsigned i = 0; i < KEYS && in_transactions; i++)
+        workers_add(cluster_running_node(), read_in_transaction_step, mem_strdup(keys[i]));
+    if (in_transactions) client_sleep(100);
+    cluster_crash_group(group);
     for (unsigned i = 0; i < KEYS; i++)
         workers_add(cluster_running_node(), read_plain_step, mem_strdup(keys[i]));
     workers_stop();

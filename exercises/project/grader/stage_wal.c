@@ -10,12 +10,49 @@ static void first_reply(void) {
     client_expect(client, "GET slate", "NONE");
 }
 
+/* PUT need not work yet, but its longest value must not be refused where a short one is not. */
+static void check_word_limits(struct client *client) {
+    const char *key = grader_unique_value(PROJECT_KEY_MAX);
+    const char *value = grader_unique_value(PROJECT_VALUE_MAX);
+    client_expect(client, mem_printf("GET %s", key), "NONE");
+    client_expect(client, mem_printf("GET %sx", key), "ERROR");
+    client_expect(client, mem_printf("DEL %sx", key), "ERROR");
+    client_expect(client, mem_printf("PUT %sx 1", key), "ERROR");
+    client_expect(client, mem_printf("PUT slate %sx", value), "ERROR");
+    if (reply_matches(client_ask(client, "PUT slate 1"), "ERROR")) return;
+    const char *request = mem_printf("PUT slate %s", value), *reply = client_ask(client, request);
+    if (reply_matches(reply, "ERROR")) client_check(client, request, reply, "OK");
+}
+
 static void malformed(void) {
     static const char *const requests[] = {"FETCH stone", "", "GET", "PUT stone", "PUT stone a b"};
     struct client *client = client_when_ready();
     for (size_t i = 0; i < ARRAY_LEN(requests); i++)
         client_expect(client, requests[i], "ERROR");
     client_expect(client, "GET stone", "NONE");
+    static const char *const more[] = {"GETS stone", "get stone", "GET stone a", "DEL", "DEL a b"};
+    for (size_t i = 0; i < ARRAY_LEN(more); i++)
+        client_expect(client, more[i], "ERROR");
+    check_word_limits(client);
+}
+
+/* Enough keys, in no order, that a search meets every position. A third of them is deleted. */
+static void scatter_keys(struct client *client) {
+    enum { COUNT = 41, STRIDE = 17 };
+    for (unsigned i = 0; i < COUNT; i++) {
+        unsigned number = i * STRIDE % COUNT;
+        const char *key = client->topic = mem_printf("%c%u", (char)('a' + number % 26), number);
+        client_expect(client, mem_printf("PUT %s %u", key, number), "OK");
+    }
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned number = 0; number < COUNT; number++) {
+            const char *key = client->topic = mem_printf("%c%u", (char)('a' + number % 26), number);
+            bool deletes = number % 3 == 0;
+            client_expect(client, mem_printf("GET %s", key),
+                          deletes && round == 1 ? "NONE" : mem_printf("VALUE %u", number));
+            if (deletes) client_expect(client, mem_printf("DEL %s", key), "OK");
+        }
+    }
 }
 
 static void commands(void) {
@@ -43,6 +80,9 @@ static void commands(void) {
     client_expect(client, mem_printf("PUT %s %s", key, value), "OK");
     client_expect(client, mem_printf("PUT %s %sx", key, value), "ERROR");
     client_expect(client, mem_printf("PUT %sx 1", key), "ERROR");
+    client_expect(client, mem_printf("GET %s", key), mem_printf("VALUE %s", value));
+    scatter_keys(client);
+    client->topic = key;
     client_expect(client, mem_printf("GET %s", key), mem_printf("VALUE %s", value));
 }
 

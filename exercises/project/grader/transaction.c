@@ -69,8 +69,11 @@ void transaction_write(struct client *client, const char *const *keys, size_t co
                        const char *value) {
     for (uint64_t began_ms = cluster_now_ms();;) {
         bool alive = transaction_expect(client, "BEGIN", "OK");
-        for (size_t i = 0; i < count && alive; i++)
-            alive = transaction_expect(client, mem_printf("PUT %s %s", keys[i], value), "OK");
+        for (size_t i = 0; i < count && alive; i++) {
+            const char *request =
+                value ? mem_printf("PUT %s %s", keys[i], value) : mem_printf("DEL %s", keys[i]);
+            alive = transaction_expect(client, request, "OK");
+        }
         if (alive && transaction_expect(client, "COMMIT", "OK")) return;
         transaction_back_off(client, began_ms, "write its keys");
     }

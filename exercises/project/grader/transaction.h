@@ -20,7 +20,7 @@ void transaction_back_off(struct client *client, uint64_t began_ms, const char *
 /* Reads keys in one transaction, retrying until it commits. An absent key has the value "". */
 void transaction_read(struct client *client, const char *const *keys, size_t count,
                       const char **values);
-/* Gives the keys one value in one transaction, retrying until it commits. */
+/* Gives the keys one value in one transaction, retrying until it commits. NULL deletes them. */
 void transaction_write(struct client *client, const char *const *keys, size_t count,
                        const char *value);
 /* A GET by transaction_ask: the value, "" or NULL. */

@@ -1,0 +1,148 @@
+"""Wrong answers to the walkthrough's exercises, by step. Each breaks a rule of its stage's page or of PROTOCOL.md, and
+must fail a test of its own step. They edit the program as of that step; variants.py describes an edit.
+"""
+from typing import NamedTuple
+
+from project_mistakes import Edit
+
+
+class WrongAnswer(NamedTuple):
+    mistake: str
+    test: str
+    edits: list[Edit]
+
+
+def wrong(mistake, test, file, old, new):
+    return WrongAnswer(mistake, test, [(file, old, new)])
+
+
+WRONG_ANSWERS = {
+    "1.2": [
+        wrong("takes a key of any length", "malformed", "command.c", "fits(out->key, PROJECT_KEY_MAX)",
+              "fits(out->key, SIZE_MAX)"),
+        wrong("takes a value of any length", "malformed", "command.c", "fits(out->value, PROJECT_VALUE_MAX)",
+              "fits(out->value, SIZE_MAX)"),
+        wrong("refuses the longest key", "malformed", "command.c", "fits(out->key, PROJECT_KEY_MAX)",
+              "fits(out->key, PROJECT_KEY_MAX - 1)"),
+        wrong("refuses the longest value", "malformed", "command.c", "fits(out->value, PROJECT_VALUE_MAX)",
+              "fits(out->value, PROJECT_VALUE_MAX - 1)"),
+        wrong("ignores a word after the key", "malformed", "command.c", "return rest ?",
+              "return rest && out->kind == COMMAND_PUT ?"),
+        wrong("compares only the start of the verb", "malformed", "command.c", 'text_equal(verb, "GET")',
+              'strncmp(verb, "GET", 3) == 0')],
+    "1.3": [
+        wrong("finds only exact matches", "commands", "map.c", "return low;",
+              "return low < map->count && text_equal(map->entries[low].key, key) ? low : map->count;"),
+        wrong("never looks at the last entry", "commands", "map.c", "high = map->count;",
+              "high = map->count - (map->count > 2);"),
+        wrong("skips an entry", "commands", "map.c", "high = middle;", "high = middle - (middle > low + 1);")],
+    "1.4": [
+        wrong("does not sync", "restart", "wal.c", "status == STATUS_OK ? file_sync(wal->file, error) : status",
+              "status"),
+        wrong("leaves the length out of the offset", "restart", "wal.c", "wal->size_bytes += record.len;",
+              "wal->size_bytes += payload.len;")],
+    "1.5": [
+        wrong("does not compare the checksum", "power-cuts", "wal.c", "&& checksum == checksum64(*payload, 0)", "")],
+    "2.1": [
+        wrong("lets the sum wrap", "add", "machine.c", "__builtin_add_overflow(sum, command->amount, &sum)",
+              "__builtin_add_overflow(sum, command->amount, &sum) && false"),
+        wrong("lets a negative sum wrap", "add", "machine.c", "__builtin_add_overflow(sum, command->amount, &sum)",
+              "__builtin_add_overflow(sum, command->amount, &sum) && command->amount > 0"),
+        wrong("adds to a value that only begins with digits", "add", "machine.c", "!text_to_integer(value, &sum)",
+              '__builtin_sscanf(value, "%" SCNd64, &sum) != 1')],
+    "2.2": [
+        wrong("executes a stale request", "retries", "dedup.c", "command->sequence > latest",
+              "command->sequence != latest"),
+        wrong("refuses a gap", "retries", "dedup.c", "command->sequence > latest", "command->sequence == latest + 1")],
+    "3.4": [
+        wrong("applies entries before they are committed", "agreement", "store.c", "< store->raft.commit_index",
+              "< raft_log_last(log)"),
+        wrong("applies only the last of several entries", "agreement", "store.c", "++store->applied_index",
+              "store->applied_index = store->raft.commit_index")],
+    "3.5": [
+        wrong("votes for the longer log", "flapping", "raft.c",
+              "last.term < own_term || (last.term == own_term && last.index < own_index)", "last.index < own_index"),
+        wrong("compares only the last terms", "partitions", "raft.c",
+              "|| (last.term == own_term && last.index < own_index)", ""),
+        wrong("checks the term of the last entry instead", "raft-swarm", "raft.c",
+              "raft_log_term(&raft->log, index) != raft->log.term",
+              "raft_log_term(&raft->log, raft_log_last(&raft->log)) != raft->log.term")],
+    "4.1": [
+        wrong("does not save the vote", "votes", "raft.c",
+              "raft_disk_save(&raft->disk, raft_log_last(&raft->log) + 1);", ""),
+        wrong("does not save the leader's entry", "restarts", "raft.c", "raft_disk_save(&raft->disk, index);", ""),
+        wrong("saves only the last entry of a batch", "restarts", "raft.c", "if (first_new == 0) first_new = index;",
+              "first_new = index;")],
+    "4.2": [
+        wrong("keeps the old offset", "compaction", "wal.c", "wal->size_bytes = 0;", ""),
+        wrong("does not sync the directory", "compaction-cuts", "wal.c",
+              "return env_dir_sync(wal->env, wal->dir, error);", "return STATUS_OK;"),
+        wrong("renames the file before it is written", "compaction-cuts", "wal.c",
+              "TRY(write_record(wal, payload, error)); TRY(env_file_rename(wal->env, temporary, wal->path, error));",
+              "TRY(env_file_rename(wal->env, temporary, wal->path, error)); TRY(write_record(wal, payload, error));"),
+        wrong("fails on a temporary file that is left over", "compaction-cuts", "wal.c", "temporary, FILE_READ_WRITE",
+              "temporary, FILE_CREATE")],
+    "4.3": [
+        wrong("installs a stale snapshot", "restart-swarm", "raft.c", "if (last.index <= raft->commit_index) return;",
+              ""),
+        wrong("drops its log for a stale snapshot", "late-snapshots", "raft.c",
+              "if (last.index <= raft->commit_index) return;",
+              "if (last.index <= raft->log.base_index) return; raft->log.count = 0;")],
+    "5.1": [
+        wrong("always asks the same member", "routing", "router.c", "= (member + 1) % size;", "= member;")],
+    "5.2": [
+        wrong("gives every key to one group", "group-loss", "router.c", "checksum64(slice_of_string(key), 0)", "0"),
+        wrong("seeds the hash with the node", "group-loss", "router.c", "slice_of_string(key), 0",
+              "slice_of_string(key), router->node->config->id")],
+    "5.3": [
+        wrong("repeats an ADD", "forwarding", "router.c", '!text_after(command, "ADD ")', "true"),
+        wrong("repeats a PUT", "forwarding", "router.c", '!text_after(command, "PUT ")', "true"),
+        wrong("repeats a DEL", "forwarding", "router.c", '!text_after(command, "DEL ")', "true")],
+    "6.1": [
+        wrong("misses its own deletion", "begin-commit", "txn.c", "if (written)", "if (written && *written)")],
+    "6.2": [
+        wrong("ignores a tombstone", "snapshot-reads", "mvcc.c", "previous = entry->key;",
+              "if (*entry->value) previous = entry->key;"),
+        wrong("reads the newest version", "snapshot-reads", "mvcc.c", "timestamp_of(entry->key) > timestamp ||", ""),
+        wrong("sees a later deletion", "snapshot-reads", "mvcc.c", "timestamp_of(entry->key) > timestamp ||",
+              "(*entry->value && timestamp_of(entry->key) > timestamp) ||")],
+    "6.3": [
+        wrong("validates only the writes", "serializable", "participant.c", "if (mvcc_changed_since(",
+              "if (intent.value && mvcc_changed_since("),
+        wrong("overlooks the locks of later transactions", "write-skew", "participant.c", "intent, INT64_MAX",
+              "intent, parse_timestamp(txn)")],
+    "6.4": [
+        wrong("aborts whatever was decided", "coordinator-dies", "txn.c", "shard, holder, decision)",
+              'shard, holder, "abort")'),
+        wrong("takes silence for an abort", "outcome-unknown", "txn.c",
+              "if (is_unavailable(decision)) return decision; finish(",
+              'if (is_unavailable(decision)) decision = "abort"; finish(')],
+    "6.5": [
+        wrong("lets no read advance the clock", "mixed-writes", "participant.c",
+              "advance_clock(participant, snapshot);", ""),
+        wrong("lets no commit advance the clock", "mixed-writes", "participant.c",
+              "advance_clock(participant, timestamp);", ""),
+        wrong("forgets the clock in a snapshot", "mixed-restarts", "participant.c",
+              "participant->clock = (int64_t)get_varint(in);", "(void)get_varint(in);")],
+    "7.1": [
+        wrong("accepts any type", "create-table", "parser.c", 'fail(parser, "INT or TEXT");', "parse_name(parser);"),
+        wrong("refuses 16 columns", "create-table", "parser.c", "table->column_count < COLUMNS_MAX &&",
+              "table->column_count < COLUMNS_MAX - 1 &&")],
+    "7.2": [
+        wrong("misses a duplicate within the statement", "rows", "executor.c", "map_get(&query->writes, key) ||", ""),
+        wrong("accepts too few values", "rows", "executor.c", "values->count != table->column_count",
+              "values->count > table->column_count"),
+        wrong("ignores a value too many", "rows", "executor.c", "const struct scope no_tables = {0};",
+              "const struct scope no_tables = {0}; struct expr_list cut = *values; values = &cut;"
+              "if (cut.count > table->column_count) cut.count = table->column_count;")],
+    "7.3": [
+        wrong("groups from the right", "expressions", "parser.c", "op->precedence + 1", "op->precedence"),
+        wrong("ignores precedence", "expressions", "parser.c", "parse_binary(parser, op->precedence + 1)",
+              "parse_operand(parser)")],
+    "7.4": [
+        wrong("ignores an error in the condition", "errors", "executor.c",
+              "TRY(expr_eval(query->statement.where, &query->scope, &matches, &query->error));",
+              "(void)!expr_eval(query->statement.where, &query->scope, &matches, &query->error);"),
+        wrong("skips the last row", "statements", "executor.c", "i < inputs[source].count;",
+              "i + (source > 0) < inputs[source].count;")],
+}
