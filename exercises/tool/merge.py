@@ -12,8 +12,7 @@ import cfile
 import source_file
 from chapter import Trouble, write
 
-BOTH_ADDED = re.compile(r"^<{7} yours\n(?P<yours>(?:(?!\|{7}).*\n)*)\|{7} laid before\n={7}\n"
-                        r"(?P<newer>(?:.*\n)*?)>{7} newer\n", re.M)
+CONFLICT = re.compile(r"^<{7} yours\n(.*?)^\|{7} laid before\n(.*?)^={7}\n(.*?)^>{7} newer\n", re.M | re.S)
 
 
 class Merged(NamedTuple):
@@ -22,8 +21,18 @@ class Merged(NamedTuple):
     overruled: list[str]  # provided functions in which the learner's change has won over the release's
 
 
+def resolve(conflict: re.Match[str]) -> str:
+    """Lines that the learner has only added, such as a helper beside a reworded comment, are kept with the change."""
+    mine, laid, newer = conflict.groups()
+    if mine.startswith(laid):
+        return newer + mine.removeprefix(laid)
+    if mine.endswith("\n" + laid):
+        return mine.removesuffix(laid) + newer
+    return conflict[0]
+
+
 def merge_lines(mine: str, laid: str, newer: str) -> tuple[str, bool]:
-    """The result, and whether it has conflicts. Where both sides only added lines, both additions are kept."""
+    """The result, and whether it has conflicts."""
     install = ["sh", "lib/make/deps.sh", "install", "exercises/tool/merge-deps"]
     if not shutil.which("git") and subprocess.run(install, stdout=sys.__stderr__, check=False).returncode != 0:
         raise Trouble("your files are from an earlier release, and merging them needs git")
@@ -35,8 +44,8 @@ def merge_lines(mine: str, laid: str, newer: str) -> tuple[str, bool]:
                               stdout=subprocess.PIPE, check=False)
     if done.returncode < 0 or done.returncode > 127:
         raise Trouble("git merge-file failed")
-    result, resolved = BOTH_ADDED.subn(r"\g<newer>\g<yours>", done.stdout)
-    return result, done.returncode > resolved
+    result = CONFLICT.sub(resolve, done.stdout)
+    return result, CONFLICT.search(result) is not None
 
 
 def merge_function(mine: cfile.Function, laid: cfile.Function, newer: cfile.Function) -> str | None:
