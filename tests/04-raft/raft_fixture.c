@@ -3,9 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-
-#include "todo.h"
 
 enum { MAX_TEST_ENTRIES = 64 };
 
@@ -213,21 +210,6 @@ void fixture_become_ready(struct fixture *fixture) {
     for (uint64_t from = 2; from <= fixture->voters; from++)
         fixture_accept(fixture, from, last);
     fixture_clear(fixture);
-}
-
-bool fixture_reaches_commit_rule(struct fixture *fixture, void (*act)(struct fixture *fixture)) {
-    pid_t child = fork();
-    assert_true(child >= 0);
-    if (child == 0) {
-        unsetenv("CAIRN_TODO");
-        close(STDERR_FILENO);
-        act(fixture);
-        _exit(raft_status(fixture->raft).commit == 1 ? EXIT_SUCCESS : EXIT_FAILURE);
-    }
-    int ended;
-    assert_int_equal(child, waitpid(child, &ended, 0));
-    return WIFEXITED(ended) &&
-           (WEXITSTATUS(ended) == EXIT_SUCCESS || WEXITSTATUS(ended) == TODO_EXIT_STATUS);
 }
 
 const struct raft_outgoing *fixture_find(const struct fixture *fixture, enum raft_message_type type,

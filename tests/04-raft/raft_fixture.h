@@ -58,11 +58,6 @@ void fixture_win(struct fixture *fixture);
 /* Its no-op is committed by all, updates cleared. */
 void fixture_become_ready(struct fixture *fixture);
 
-/* Whether `act` commits entry 1. It runs in a child process, because committing calls a function of
- * step 4. If that is unwritten it ends the process, which also shows that the copies were
- * counted. */
-bool fixture_reaches_commit_rule(struct fixture *fixture, void (*act)(struct fixture *fixture));
-
 /* The only message of that type to that node in the update (fails if there are more); NULL. */
 const struct raft_outgoing *fixture_find(const struct fixture *fixture, enum raft_message_type type,
                                          uint64_t to);

@@ -264,3 +264,22 @@ uint64_t majority_value(const uint64_t *values, size_t count) {
     }
     return best;
 }
+
+uint64_t model_conflict(const struct drawn_node *node, uint64_t index, uint64_t term) {
+    if (index > node->last) index = node->last;
+    while (index > node->start && term_at(node, index) > term)
+        index--;
+    return index;
+}
+
+bool model_refused(struct progress *progress, uint64_t previous, uint64_t agree) {
+    bool current = progress->state == PROGRESS_REPLICATE ||
+                   (progress->state == PROGRESS_PROBE && previous == progress->next - 1);
+    if (!current || previous <= progress->match) return false;
+    progress->state = PROGRESS_PROBE;
+    progress->probe_sent = false;
+    for (progress->next = previous;
+         progress->next > agree + 1 && progress->next > progress->match + 1;)
+        progress->next--;
+    return true;
+}

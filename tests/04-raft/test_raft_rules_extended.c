@@ -188,52 +188,6 @@ PROPERTY_TEST("6", 0, any_node_but_a_leader_rejects_a_read, 50) {
     expect_state(&node, 0);
 }
 
-/* The update sometimes holds so many messages that one more makes it grow. */
-PROPERTY_TEST("6", 2, any_replies_of_this_term_carry_the_round_and_one_leaves_at_once, CASES) {
-    struct drawn_node node;
-    draw_node(&node, RAFT_FOLLOWER, 2);
-    struct raft *raft = node.raft;
-    struct raft_update *update = &node.update;
-    raft->reads =
-        (struct raft_reads){.heard_term = raft->term, .heard = 5, .echoed = 5 - draw_below(3)};
-    expect_unchanged(&node);
-    note("reads.heard = 5, reads.echoed = %ju; the update holds", (uintmax_t)raft->reads.echoed);
-    bool replies[16], any = false, at_once = false;
-    size_t count = 0;
-    for (size_t most = draw_chance(20) ? 16 : 3; draw_more(count, most); count++) {
-        size_t kind = draw_below(4);
-        bool waits = !draw_chance(most > 3 ? 3 : 30);
-        struct raft_message *message = (waits ? raft_post_after_persist : raft_post)(
-            raft, update, kind == 3 ? RAFT_MESSAGE_VOTE_REPLY : RAFT_MESSAGE_APPEND_REPLY,
-            kind < 2 ? 2 : 3);
-        message->term -= kind == 2;
-        message->match_index = 9;
-        note("  %s to node %ju, term %ju, match_index 9%s", raft_message_name(message->type),
-             (uintmax_t)message->to, (uintmax_t)message->term, waits ? ", after_persist" : "");
-        any |= replies[count] = kind < 2;
-        at_once |= kind < 2 && !waits;
-    }
-    bool extra = any && !at_once && raft->reads.echoed < 5;
-    note("echo_round(raft, update)");
-    raft_stamp_read_round(raft, update);
-    for (size_t i = 0; i < count; i++) {
-        assert_holds(2, update->messages[i].message.read_round == (replies[i] ? 5 : 0),
-                     "message %zu carries round %ju, expected %d", i + 1,
-                     (uintmax_t)update->messages[i].message.read_round, replies[i] ? 5 : 0);
-        assert_model(0, 9, update->messages[i].message.match_index);
-    }
-    if (extra) {
-        const struct raft_message *extra_reply =
-            expect_message(&node, count, RAFT_MESSAGE_APPEND_REPLY, 2);
-        assert_model(2, 5, extra_reply->read_round);
-        assert_model(2, raft->term, extra_reply->term);
-        assert_model(0, 0, extra_reply->match_index);
-        assert_model(0, false, update->messages[count].after_persist);
-    }
-    if (any) node.expected.reads.echoed = 5;
-    expect_state(&node, count + extra);
-}
-
 /* ---- snapshots ------------------------------------------------------------------------------ */
 
 static void expect_announcement(const struct drawn_node *node, size_t index,

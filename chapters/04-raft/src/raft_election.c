@@ -88,6 +88,7 @@ void raft_stand(struct raft *raft, struct raft_update *update) {
     count_votes(raft);
 }
 
+/* A reply of our term. Only a candidate counts it. */
 enum status raft_on_vote_reply(struct raft *raft, const struct raft_message *message,
                                struct raft_update *update) {
     (void)update;
@@ -111,6 +112,7 @@ static enum raft_decision_type judge_candidate(const struct raft *raft,
     return RAFT_VOTES;
 }
 
+/* Every request gets a reply. Only a granted vote changes our vote and restarts our timer. */
 enum status raft_on_vote(struct raft *raft, const struct raft_message *message,
                          struct raft_update *update) {
     enum raft_decision_type verdict = judge_candidate(raft, message);
