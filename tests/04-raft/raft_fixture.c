@@ -200,6 +200,9 @@ void fixture_become_ready(struct fixture *fixture) {
     uint64_t last = raft_status(fixture->raft).last_index;
     for (uint64_t from = 2; from <= fixture->voters; from++)
         fixture_accept(fixture, from, last);
+    if (raft_status(fixture->raft).commit != last)
+        fail_msg("every node has the leader's first entry on its disk, but it was not committed: a "
+                 "leader must count the copies again when a match index advances");
     fixture_applied(fixture, last);
     fixture_finish(fixture);
     fixture_clear(fixture);
