@@ -265,6 +265,9 @@ EXEMPT.update(time=("final/client/client_socket.c", "final/cli/commands/cli_cert
               fsync=("chapters/17-operations/security/certificate.c",))
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
 EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
+# The grader stands in for the allocators that a learner's node calls.
+for allocator in ("malloc", "calloc", "realloc", "strdup", "strndup"):
+    EXEMPT[allocator] = (*EXEMPT.get(allocator, ()), "exercises/project/grader/heap.c")
 # The line editor polls its terminal, which env does not manage, and does so on a thread while a command runs.
 EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c", "chapters/00-start/editor/terminal_watcher.c")
 EXEMPT["pthread_create"] = ("chapters/00-start/editor/terminal_watcher.c",)
