@@ -15,6 +15,7 @@
 #include "rpc.h"
 #include "txn_ahead.h"
 #include "txn_internal.h"
+#include "txn_lease_reads.h"
 
 enum { DEFAULT_PAGE_ROWS = 256, PAGE_BYTES = 1024 * 1024, SMALL_PAGE_BYTES = 32 * 1024 };
 
@@ -41,6 +42,7 @@ struct txn_cursor {
     struct buf range_key, border;
     bool has_border;
     struct txn_ahead ahead;
+    struct txn_lease_reads *lease_reads; /* or NULL */
 
     /* The current piece of the range: the leader's rows in it, and where it ends. */
     struct budget memory; /* of the arena */
@@ -94,6 +96,7 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     init_base(cursor, scan);
     cursor->on_progress = scan->on_progress;
     cursor->progress_arg = scan->progress_arg;
+    cursor->lease_reads = txn_lease_reads_start(txn, scan);
     txn->cursors++;
     return cursor;
 }
@@ -128,6 +131,7 @@ void txn_scan_close(struct txn_cursor *cursor) {
     assert(cursor->txn->cursors > 0);
     cursor->txn->cursors--;
     txn_ahead_drop(&cursor->ahead);
+    txn_lease_reads_free(cursor->lease_reads);
     buf_deinit(&cursor->start);
     buf_deinit(&cursor->end);
     buf_deinit(&cursor->program);
