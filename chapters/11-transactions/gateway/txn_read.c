@@ -261,10 +261,11 @@ static enum status read_wave(struct txn *txn, struct missing *missing, size_t co
     return status;
 }
 
-/* A row that the transaction has updated may be locked in a weaker mode than is wanted now. */
+/* A row that the transaction has updated may be locked in a weaker mode than is wanted now. One
+ * that it has inserted is not stored yet, so there is nothing to lock. */
 static bool may_upgrade(const struct txn *txn, unsigned flags, const struct write_version *own) {
     return txn->lock_log.enabled && (flags & TXN_MODE_MASK) && txn_mode_of(flags) >= LOCK_UPDATE &&
-           !own->must_be_absent;
+           !own->must_be_absent && !own->inserted;
 }
 
 static enum status get_chunk(struct txn *txn, const struct slice *keys, size_t count,

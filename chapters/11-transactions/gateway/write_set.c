@@ -103,6 +103,7 @@ enum status write_set_add(struct write_set *set, struct slice key, struct slice 
     if (value.len > 0) memcpy(version->value, value.data, value.len);
     entry->newest = version;
     set->bytes += value.len;
+    version->inserted = newest != NULL && newest->inserted;
     if (replace) {
         set->bytes -= newest->value_len;
         mem_free(newest);
@@ -111,6 +112,10 @@ enum status write_set_add(struct write_set *set, struct slice key, struct slice 
         log_add(set, entry);
     }
     return STATUS_OK;
+}
+
+void write_set_mark_inserted(struct write_set *set) {
+    set->log[set->log_len - 1]->newest->inserted = true;
 }
 
 static const struct write_version *newest_upto(const struct write_entry *entry, uint64_t upto) {

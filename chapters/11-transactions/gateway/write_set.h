@@ -23,6 +23,7 @@ struct write_version {
     uint64_t number;
     bool deleted;
     bool must_be_absent; /* the key had no version of ours before the first one that says so */
+    bool inserted;       /* see write_set_mark_inserted */
     size_t value_len;
     uint8_t value[];
 };
@@ -55,6 +56,9 @@ enum status write_set_check_room(const struct write_set *set, size_t more_bytes,
  * versions. */
 enum status write_set_add(struct write_set *set, struct slice key, struct slice value, bool deleted,
                           bool must_be_absent, struct error *error) MUST_CHECK;
+/* Right after the first write of a key: notes that no row is stored under it. Later versions
+ * inherit this. */
+void write_set_mark_inserted(struct write_set *set);
 /* The newest version with a number <= `upto`; NULL if there is none. */
 const struct write_version *write_set_find(const struct write_set *set, struct slice key,
                                            uint64_t upto);

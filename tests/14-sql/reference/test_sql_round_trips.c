@@ -47,6 +47,29 @@ SQL_TEST("1", 0, an_update_of_the_row_that_was_just_locked_sends_nothing) {
     assert_answer("sum\n2\nSELECT 1\n", client, "SELECT sum(v) FROM t");
 }
 
+static uint64_t commands_of_delete_after(struct client *client, const char *write) {
+    const struct counter *commands =
+        metrics_counter(sql_solo_metrics(client->fixture->solo), "cairn_store_commands_total", "");
+    run(client, "BEGIN ISOLATION LEVEL SERIALIZABLE");
+    run(client, write);
+    uint64_t before = commands->value;
+    assert_answer("DELETE 1\n", client, "DELETE FROM t WHERE v = 1");
+    uint64_t count = commands->value - before;
+    run(client, "ROLLBACK");
+    return count;
+}
+
+/* One command scans. Only a stored row needs another, for its stronger lock. */
+SQL_TEST("1", 0, a_filtered_delete_does_not_lock_the_rows_that_its_transaction_has_inserted) {
+    run(client, "CREATE TABLE t (id int PRIMARY KEY, v int)");
+    client_stop_heartbeats(client);
+    assert_int_equal(1, commands_of_delete_after(client, "INSERT INTO t VALUES (2, 1)"));
+    assert_int_equal(1, commands_of_delete_after(client, "INSERT INTO t VALUES (2, 0); "
+                                                         "UPDATE t SET v = 1 WHERE id = 2"));
+    run(client, "INSERT INTO t VALUES (1, 0)");
+    assert_int_equal(2, commands_of_delete_after(client, "UPDATE t SET v = 1 WHERE id = 1"));
+}
+
 SQL_TEST("1", 0, a_row_whose_lock_a_savepoint_has_released_is_read_again) {
     struct client other;
     client_open(&other, client->fixture);
