@@ -114,6 +114,8 @@ static void run_history(uint64_t seed) {
         sim_client_surely(&world->builder, "CREATE INDEX ON t (v); CREATE UNIQUE INDEX ON t (u)");
     sim_client_surely(&world->builder, "INSERT INTO t SELECT g * 1000, g, g % 40, 0 FROM "
                                        "generate_series(1, 1200) g ON CONFLICT DO NOTHING");
+    /* With statistics, the first run scans at the ranges and its batches are optimistic. */
+    if (seed % 2 == 0) sim_client_surely(&world->builder, "ANALYZE t");
     build(world, statement, seed % 3 > 0);
     sim_run(world->cluster.sim, 12 * NS_PER_S);
     check_now(&checker, &world->cluster);

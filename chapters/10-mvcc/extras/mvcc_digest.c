@@ -243,6 +243,11 @@ static void borrow_rows(struct evaluation *evaluation, const struct mvcc_scan_op
     struct span span = span_range(STORE_SPACE_DATA, options->start, options->end);
     loans->rows = (options->reverse ? row_shelf_lend_backward : row_shelf_lend)(
         &mvcc->shelf, span, options->timestamp, evaluation->arena);
+    /* Background work reads a table once. Its rows would keep those of queries out of the cache. */
+    if (loans->rows.blank != NULL && evaluation_request(evaluation)->priority == PRIORITY_LOW) {
+        row_shelf_take_back(&mvcc->shelf, &loans->rows);
+        loans->rows.blank = NULL;
+    }
 }
 
 /* Makes the page end where the loan says. False: it ends before that anyway. */

@@ -3,8 +3,8 @@
  * A job (sql_job.h) backfills its first rows in small slices. If more follow, and the job has only
  * indexes to build, each further slice is a *run*: it reads millions of rows at one snapshot, sorts
  * their entries, and writes them in key order. Each batch is a transaction of its own, usually in
- * one range (sql_entry_merge.h). The job's row records only whole runs, so after a crash another
- * node repeats the current one.
+ * one range (sql_entry_merge.h), and two commit at a time. The job's row records only whole runs,
+ * so after a crash another node repeats the current one.
  *
  * Every run passes over the entries of the earlier ones. So a run covers at least as many rows as
  * all before it, which keeps the total work linear. A run that lacks memory or temporary space, or

@@ -7,7 +7,7 @@
 #include "txn_buffer.h"
 
 enum {
-    HEADROOM_BYTES = 14 << 20, /* two batches, and the input of the second */
+    HEADROOM_BYTES = 20 << 20, /* three batches, and the input of the last */
     HEAD_START_TURNS = 32
 };
 

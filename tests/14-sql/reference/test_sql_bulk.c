@@ -10,6 +10,7 @@
 #include "row_codec.h"
 #include "session_fixture.h"
 #include "sql_analyzer.h"
+#include "sql_load.h"
 #include "sql_session_internal.h"
 #include "sql_spreader.h"
 
@@ -24,6 +25,7 @@ static struct input {
     const char *tail;
     struct client *other; /* runs `script` before the input ends, and expects `answer` */
     const char *script, *answer;
+    void (*before_row)(int id); /* or NULL */
 } input;
 
 static enum status copy_begin(void *arg, bool from, bool binary, size_t column_count) {
@@ -37,6 +39,7 @@ static enum status copy_read(void *arg, struct slice *data, struct sql_error *er
     (void)arg, (void)error;
     int id = ++input.sent;
     *data = SLICE_EMPTY;
+    if (input.before_row != NULL) input.before_row(id);
     if (id <= input.rows) {
         int len = snprintf(line, sizeof line, "%d\t%d\t%*d\n", id, id, input.row_bytes, id);
         *data = slice_of(line, (size_t)len);
@@ -147,6 +150,93 @@ SQL_TEST("1", 0, a_duplicate_in_a_portion_that_commits_in_the_background_fails_t
         assert_count(0, client, "t");
     }
 }
+
+/* ---- two commits at a time ------------------------------------------------------------------- */
+
+#define KEYED_TABLE "CREATE TABLE t (id int PRIMARY KEY, v int, w text)"
+
+static struct {
+    struct sql_session *session;
+    struct sql_context *context;
+    enum { GO_ON, CANCEL, SEND_BAD_ROW, TIME_OUT } then; /* once two commits are under way */
+    bool met_two;
+    uint64_t peak_bytes;
+} watch;
+
+static void watch_commits(int id) {
+    const struct sql_load *load = watch.context->frame.load;
+    if (watch.context->memory.used_bytes > watch.peak_bytes)
+        watch.peak_bytes = watch.context->memory.used_bytes;
+    if (watch.met_two || load == NULL || !load->older.portion || !load->previous.portion) return;
+    watch.met_two = true;
+    if (watch.then == CANCEL) cancel_token_cancel(&watch.context->cancel);
+    if (watch.then == SEND_BAD_ROW) input.rows = id;
+    struct env *env = watch.context->server->options.env;
+    if (watch.then == TIME_OUT) env_timer_start(env, &watch.session->timeout, env_now_ns(env));
+    while (watch.then == TIME_OUT && !watch.context->cancel.cancelled)
+        assert_status(STATUS_OK, co_sleep(env, NS_PER_MS));
+}
+
+static void set_up_watch(struct client *client, const char *script, uint64_t memory_bytes) {
+    set_up(client, script);
+    client->session->context.memory.limit_bytes = memory_bytes;
+    memset(&watch, 0, sizeof watch);
+    watch.session = client->session;
+    watch.context = &client->session->context;
+    input.before_row = watch_commits;
+}
+
+SQL_TEST("1", 0, two_portions_commit_at_once_only_if_their_keys_do_not_interleave) {
+    set_up_watch(client, "BEGIN; " KEYED_TABLE, 256 << 20);
+    assert_answer(COPIED "COMMIT\n", client, COPY "; COMMIT");
+    assert_true(watch.met_two);
+    assert_count(LARGE, client, "t WHERE w::int = id");
+    set_up_watch(client, "BEGIN; DROP TABLE t; " TABLE, 256 << 20);
+    assert_answer(COPIED "COMMIT\n", client, COPY "; COMMIT");
+    assert_false(watch.met_two);
+}
+
+SQL_TEST("1", 0, a_copy_that_ends_with_two_commits_under_way_leaves_no_row) {
+    static const char *const errors[] = {
+        [CANCEL] = "57014", [SEND_BAD_ROW] = "22P02", [TIME_OUT] = "statement timeout"};
+    succeed(client, KEYED_TABLE);
+    for (unsigned then = CANCEL; then <= TIME_OUT; then++) {
+        set_up_watch(client, "BEGIN; SAVEPOINT s; TRUNCATE t", 256 << 20);
+        if (then == TIME_OUT) succeed(client, "SET LOCAL statement_timeout = '1h'");
+        watch.then = then;
+        input.tail = "x\t0\t\n";
+        assert_answer_has(errors[then], client, COPY);
+        assert_true(watch.met_two);
+        succeed(client, "ROLLBACK TO s; COMMIT");
+        assert_count(0, client, "t");
+        assert_in_range(client->session->context.memory.used_bytes, 0, 1 << 20);
+    }
+}
+
+/* A portion has 1,024 rows. So row 3073 repeats the last key of the portion before its own. */
+SQL_TEST("1", 0, of_two_portions_with_duplicates_the_earlier_is_reported) {
+    set_up_watch(client, KEYED_TABLE, 256 << 20);
+    assert_answer_has("Key (id)=(7) already exists.", client,
+                      "TRUNCATE t; INSERT INTO t SELECT CASE g WHEN 2500 THEN 7 WHEN 3500 THEN "
+                      "3000 ELSE g END, g, repeat('x', 2000) FROM generate_series(1, 6000) g");
+    assert_answer_has("Key (id)=(3072) already exists.", client,
+                      "TRUNCATE t; INSERT INTO t SELECT CASE g WHEN 3073 THEN 3072 ELSE g END, g, "
+                      "repeat('x', 2000) FROM generate_series(1, 6000) g");
+    assert_count(0, client, "t");
+}
+
+/* A commit also holds an encoded copy of its portion, which the session is not charged for. */
+SQL_TEST("1", 0, a_copy_overlaps_its_commits_only_as_far_as_its_memory_allows) {
+    for (uint64_t megabytes = 16; megabytes <= 32; megabytes += 4) {
+        set_up_watch(client, "BEGIN; " KEYED_TABLE, megabytes << 20);
+        assert_answer(COPIED "ROLLBACK\n", client, COPY "; ROLLBACK");
+        assert_in_range(watch.peak_bytes, 1, (megabytes << 20) / 2);
+        if (megabytes == 16) assert_false(watch.met_two);
+    }
+    assert_true(watch.met_two);
+}
+
+/* ---- portions that are swept, and concurrent writers ----------------------------------------- */
 
 SQL_TEST("1", 0, a_copy_that_is_rolled_back_is_swept) {
     set_up(client, TABLE);

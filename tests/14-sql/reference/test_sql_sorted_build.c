@@ -1,7 +1,11 @@
 /* Sorted index builds: what writers do between the snapshot and the batch, and the limits of memory
  * and temporary space. */
+#include <stdio.h>
+
 #include "harness.h"
+#include "mem.h"
 #include "query_checks.h"
+#include "sql_analyzer.h"
 #include "sql_catalog_store.h"
 #include "sql_entry_merge.h"
 #include "sql_entry_sort.h"
@@ -156,6 +160,64 @@ SQL_TEST("6", 0, no_batch_is_written_to_dropped_storage) {
     merge_after(client, false, "DROP TABLE t", STATUS_OUTDATED);
 }
 
+/* ---- one optimistic batch -------------------------------------------------------------------- */
+
+static enum status merge_optimistically(struct client *client, struct sql_entry_batch batch) {
+    struct sql_error error = {0};
+    batch.optimistic = true;
+    return sql_entry_merge(&client->session->context, &batch, &error);
+}
+
+static void merge_optimistically_after(struct client *client, const char *writes,
+                                       enum status expected) {
+    for (int unique = 0; unique < 2; unique++) {
+        struct snapshot old;
+        announce_index(client, unique);
+        take_snapshot(client, &old);
+        query_succeeds(client, "COMMIT");
+        query_succeeds(client, writes);
+        assert_status(expected, merge_optimistically(client, old.batch));
+        if (expected == STATUS_OK) expect_index_matches_rows(client, writes);
+        free_snapshot(&old);
+        query_succeeds(client, "DROP TABLE IF EXISTS t");
+    }
+}
+
+SQL_TEST("6", 0, an_optimistic_batch_commits_beside_writers_that_leave_its_span_alone) {
+    merge_optimistically_after(client, "SELECT 1", STATUS_OK);
+    merge_optimistically_after(client, "INSERT INTO t VALUES (4, 5, 0)", STATUS_OK);
+}
+
+/* Each write leaves only a tombstone, so the key is absent. */
+SQL_TEST("6", 0, an_optimistic_batch_fails_if_a_writer_has_been_in_its_span) {
+    merge_optimistically_after(client, "DELETE FROM t WHERE id = 1", STATUS_CONFLICT);
+    merge_optimistically_after(client, "DELETE FROM t WHERE id = 3", STATUS_CONFLICT);
+    merge_optimistically_after(client, "UPDATE t SET v = 5 WHERE id = 2", STATUS_CONFLICT);
+}
+
+SQL_TEST("6", 0, an_optimistic_batch_fails_if_its_index_or_storage_is_gone) {
+    merge_optimistically_after(client, "DROP INDEX built", STATUS_CONFLICT);
+    merge_optimistically_after(client, "TRUNCATE t", STATUS_CONFLICT);
+    merge_optimistically_after(client, "DROP TABLE t", STATUS_CONFLICT);
+}
+
+/* Row 4 is older than the snapshot but not in the batch, like a row beyond the end of the walk. */
+SQL_TEST("6", 0, an_optimistic_batch_does_not_overwrite_the_unique_entry_of_another_row) {
+    struct snapshot old, later;
+    struct sql_error error = {0};
+    announce_index(client, true);
+    take_snapshot(client, &old);
+    query_succeeds(client, "COMMIT; INSERT INTO t VALUES (4, 10, 4)");
+    take_snapshot(client, &later);
+    query_succeeds(client, "COMMIT");
+    old.batch.snapshot = later.batch.snapshot;
+    assert_int_not_equal(STATUS_OK, merge_optimistically(client, old.batch));
+    assert_status(STATUS_INVALID, sql_entry_merge(&client->session->context, &old.batch, &error));
+    assert_string_equal("23505", error.sqlstate);
+    free_snapshot(&later);
+    free_snapshot(&old);
+}
+
 /* ---- whole builds ---------------------------------------------------------------------------- */
 
 static void create_table(struct client *client) {
@@ -239,4 +301,123 @@ SQL_TEST("6", 0, a_primary_key_is_added_to_unordered_rows_with_or_without_room_t
         query_succeeds(client, "DROP TABLE u");
         spill->limit_bytes = 1;
     }
+}
+
+/* ---- builds that scan at the ranges and commit two batches at a time ------------------------- */
+
+static uint64_t counted(const struct client *client, const char *name) {
+    return metrics_counter(sql_solo_metrics(client->fixture->solo), name, "")->value;
+}
+
+/* Both plans must return the same rows, in the order of the index by_v. */
+static void expect_index_agrees(struct client *client, const char *query) {
+    char digest[400];
+    snprintf(digest, sizeof digest, "SELECT count(*), md5(string_agg(s::text, '')) FROM (%s) s",
+             query);
+    query_succeeds(client, "SET enable_indexscan = off; SET enable_indexonlyscan = off");
+    char *expected = mem_strdup(query_rows(client, digest));
+    query_succeeds(client, "RESET ALL; SET enable_seqscan = off; SET enable_sort = off");
+    query_returns(client, digest, expected);
+    snprintf(digest, sizeof digest, "EXPLAIN %s", query);
+    assert_answer_has("by_v", client, digest);
+    query_succeeds(client, "RESET ALL");
+    mem_free(expected);
+}
+
+/* Runs of 700, 700 and 1,400 rows end in the middle of a result. */
+SQL_TEST("6", 0, a_scan_of_some_columns_indexes_every_row_of_any_table) {
+    static const struct sql_sorted_build_sizes sizes = {100, 700, 200};
+    static const char *const tables[] = {
+        "CREATE TABLE t (pad text, id int PRIMARY KEY, v int, w text)",
+        "CREATE TABLE t (pad text, id int, v int, w text)",
+        "CREATE TABLE t (pad text, id int PRIMARY KEY, v int, w text) WITH (hash_shards = 3)",
+        "CREATE TABLE t (pad text, id numeric(9, 2), v int, w text, PRIMARY KEY (pad, id))"};
+    static const char *const indexes[][2] = {
+        {"CREATE INDEX by_v ON t (v, id) INCLUDE (w, added)",
+         "SELECT v, id, w, added FROM t ORDER BY v, id"},
+        {"CREATE UNIQUE INDEX by_v ON t ((v + added) DESC) WHERE w < '5'",
+         "SELECT id FROM t WHERE w < '5' AND v + added > 0 ORDER BY v + added DESC"}};
+    client->session->context.server->options.sorted_build = &sizes;
+    for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
+        query_succeeds(client, tables[t]);
+        query_succeeds(client, "INSERT INTO t SELECT g % 7, g, CASE WHEN g % 9 > 0 THEN g * 37 % "
+                               "3001 END, nullif(g % 10, 3) FROM generate_series(1, 3000) g");
+        query_succeeds(client, "ALTER TABLE t ADD added int DEFAULT 1");
+        query_succeeds(client, "ANALYZE t");
+        for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
+            query_succeeds(client, indexes[i][0]);
+            expect_index_agrees(client, indexes[i][1]);
+            query_succeeds(client, "DROP INDEX by_v");
+        }
+        query_succeeds(client, "DROP TABLE t");
+    }
+}
+
+static void create_large_table(struct client *client) {
+    client->session->context.server->options.analyze_after_ns = 3600 * NS_PER_S;
+    sql_analyzer_start(client->session->context.server);
+    query_succeeds(client, "CREATE TABLE t (id int PRIMARY KEY, v int, w int)");
+    query_succeeds(client, "INSERT INTO t SELECT g, -g, g % 4 FROM generate_series(1, 12000) g");
+}
+
+static uint64_t commands_of(struct client *client, const char *statement) {
+    uint64_t before = counted(client, "cairn_store_commands_total");
+    query_succeeds(client, statement);
+    return counted(client, "cairn_store_commands_total") - before;
+}
+
+/* The build without statistics reads whole rows, in 47 pages. */
+SQL_TEST("6", 0, a_build_takes_few_commands_and_leaves_the_row_cache_to_queries) {
+    const struct counter *cached =
+        metrics_gauge(sql_solo_metrics(client->fixture->solo), "cairn_row_cache_bytes", "");
+    create_large_table(client);
+    uint64_t plain_commands = commands_of(client, "CREATE INDEX ON t (v)");
+    assert_in_range(commands_of(client, "CREATE INDEX ON t (v)"), 1, plain_commands - 40);
+    /* A scan that follows many writes is never cached, so these indexes get no entries. */
+    for (int round = 0; round < 2; round++)
+        query_succeeds(client, "CREATE INDEX ON t (v) WHERE v > 0");
+    assert_int_equal(0, cached->value);
+    query_returns(client, "SELECT sum(w) FROM t WHERE w > 0", "18000");
+    assert_true(cached->value > 0);
+}
+
+SQL_TEST("6", 0, a_build_collects_statistics_unless_they_already_show_a_large_table) {
+    const char *rows = "SELECT reltuples FROM pg_class WHERE relname = 't'";
+    create_large_table(client);
+    query_succeeds(client, "CREATE INDEX ON t (v)");
+    query_returns(client, rows, "12000");
+    assert_answer_has("rows=3000 ", client, "EXPLAIN SELECT * FROM t WHERE w = 1");
+    query_succeeds(client, "DELETE FROM t WHERE id > 10000");
+    query_succeeds(client, "CREATE INDEX ON t (v)");
+    query_returns(client, rows, "12000");
+    assert_answer_has("rows=3000 ", client, "EXPLAIN SELECT * FROM t WHERE w = 1");
+    query_succeeds(client, "DELETE FROM t WHERE id > 10");
+    query_succeeds(client, "ANALYZE t");
+    query_succeeds(client, "INSERT INTO t SELECT g, g, g FROM generate_series(11, 11000) g");
+    query_succeeds(client, "CREATE INDEX ON t (v)");
+    query_returns(client, rows, "11000");
+}
+
+static void build_until_cancelled(void *client) {
+    query_fails(client, "CREATE INDEX by_v ON t (v)", "57014");
+    client_close(client);
+}
+
+SQL_TEST("6", 0, a_build_that_is_cancelled_between_its_batches_leaves_nothing) {
+    static struct client builder;
+    const struct sql_server *server = client->session->context.server;
+    create_table(client);
+    query_succeeds(client, "ANALYZE t");
+    for (uint64_t batches = 1; batches <= 3; batches++) {
+        uint64_t until = counted(client, "cairn_txn_commits_total") + 2 + batches;
+        client_open(&builder, client->fixture);
+        fixture_spawn(client->fixture, build_until_cancelled, &builder);
+        while (counted(client, "cairn_txn_commits_total") < until)
+            assert_status(STATUS_OK, co_yield());
+        cancel_token_cancel(&builder.session->context.cancel);
+        while (server->sessions > 1)
+            assert_status(STATUS_OK, co_yield());
+        query_returns(client, "SELECT count(*) FROM pg_class WHERE relname = 'by_v'", "0");
+    }
+    build_and_drop(client, "CREATE INDEX by_v ON t (v)");
 }
