@@ -131,6 +131,7 @@ static enum status corrupt_entry(const struct applied_entry *applied, struct err
 static void note_writes(struct store *store, const struct applied_entry *applied,
                         const Cairn__StoreEntry *entry, struct slice writes,
                         struct write_batch *batch) {
+    counter_add(store->applied_total, 1);
     note_data_writes(store, writes);
     if (entry->effect.len > 0) note_effect(store, applied, rpc_slice(entry->effect));
     raise_bound(store, entry->commit_timestamp, batch);

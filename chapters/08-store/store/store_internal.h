@@ -209,7 +209,7 @@ struct store {
     struct buf entry;           /* scratch: a packed StoreEntry */
     struct arena apply_arena;
 
-    struct counter *commands_total, *proposals_total, *rejected_total;
+    struct counter *commands_total, *proposals_total, *applied_total, *rejected_total;
     struct counter *latch_waits_total, *read_waits_total, *lock_waits_total, *deadlocks_total,
         *lane_total, *early_total;
     struct histogram *command_ns;

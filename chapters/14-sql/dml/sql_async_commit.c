@@ -8,7 +8,9 @@
 
 enum {
     HEADROOM_BYTES = 20 << 20, /* three batches, and the input of the last */
-    HEAD_START_TURNS = 32
+    HEAD_START_TURNS = 32,
+    COMMITS_MAX = 2, /* under way */
+    QUIET_BATCHES = 3
 };
 
 struct sql_async_commit {
@@ -24,6 +26,26 @@ static void run_commit(void *arg) {
     struct sql_async_commit *commit = arg;
     commit->status = sql_catalog_commit_beside(commit->txn, &commit->error);
     commit->co = NULL;
+}
+
+/* A batch in one range is one log entry, so any further entries are taken for those of others. */
+bool sql_async_commit_is_alone(const struct sql_context *context,
+                               struct sql_write_traffic *traffic) {
+    const struct counter *counter =
+        metrics_counter(context->server->options.metrics, "cairn_store_entries_applied_total",
+                        "Entries applied by ranges.");
+    uint64_t applied = counter->value;
+    uint64_t entries = traffic->applied != 0 ? applied - traffic->applied : 0;
+    traffic->applied = applied;
+    if (entries > traffic->unapplied) {
+        traffic->unapplied = 0;
+        traffic->quiet_batches = QUIET_BATCHES;
+    } else {
+        traffic->unapplied -= (unsigned)entries;
+        if (traffic->quiet_batches > 0) traffic->quiet_batches--;
+    }
+    if (traffic->unapplied < COMMITS_MAX) traffic->unapplied++;
+    return traffic->quiet_batches == 0;
 }
 
 bool sql_async_commit_has_room(const struct sql_context *context) {

@@ -158,6 +158,7 @@ SQL_TEST("1", 0, a_duplicate_in_a_portion_that_commits_in_the_background_fails_t
 static struct {
     struct sql_session *session;
     struct sql_context *context;
+    struct client *writer;
     enum { GO_ON, CANCEL, SEND_BAD_ROW, TIME_OUT } then; /* once two commits are under way */
     bool met_two;
     uint64_t peak_bytes;
@@ -194,6 +195,24 @@ SQL_TEST("1", 0, two_portions_commit_at_once_only_if_their_keys_do_not_interleav
     set_up_watch(client, "BEGIN; DROP TABLE t; " TABLE, 256 << 20);
     assert_answer(COPIED "COMMIT\n", client, COPY "; COMMIT");
     assert_false(watch.met_two);
+}
+
+static void watch_commits_and_write(int id) {
+    watch_commits(id);
+    if (id % 500 == 0) succeed(watch.writer, "INSERT INTO other VALUES (1)");
+}
+
+/* Each of its writes would wait for both. */
+SQL_TEST("1", 0, a_copy_keeps_to_one_commit_beside_another_writer) {
+    struct client other;
+    client_open(&other, client->fixture);
+    succeed(&other, "CREATE TABLE other (x int)");
+    set_up_watch(client, "BEGIN; " KEYED_TABLE, 256 << 20);
+    watch.writer = &other;
+    input.before_row = watch_commits_and_write;
+    assert_answer(COPIED "COMMIT\n", client, COPY "; COMMIT");
+    assert_false(watch.met_two);
+    client_close(&other);
 }
 
 SQL_TEST("1", 0, a_copy_that_ends_with_two_commits_under_way_leaves_no_row) {
