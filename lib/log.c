@@ -90,6 +90,10 @@ static log_formatter *custom_formatter;
 
 void log_set_formatter(log_formatter *formatter) { custom_formatter = formatter; }
 
+static const char *const *prefixes;
+
+void log_set_prefixes(const char *const *by_level) { prefixes = by_level; }
+
 static log_gate *line_gate;
 
 void log_set_gate(log_gate *gate) { line_gate = gate; }
@@ -130,6 +134,7 @@ void log_write(struct log *log, enum log_level level, const char *module, const 
                               .node_id = log->node_id,
                               .message = message,
                               .format = format};
+    if (prefixes != NULL) buf_append_string(&line, prefixes[level]);
     va_start(event.arguments, format);
     if (custom_formatter != NULL)
         custom_formatter(&event, &line);

@@ -23,6 +23,10 @@ typedef void log_formatter(struct log_event *event, struct buf *line);
 /* For every log of the process; NULL restores plain text. Call it before starting threads. */
 void log_set_formatter(log_formatter *formatter);
 
+/* Starts each line of every log with the text for its level. The array is indexed by enum
+ * log_level, and must stay valid. Call it before starting threads. */
+void log_set_prefixes(const char *const *by_level);
+
 /* Asked before each line of any log of the process is formatted; false drops it. NULL: none. */
 typedef bool log_gate(struct log *log, enum log_level level);
 void log_set_gate(log_gate *gate);
