@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli.h"
+#include "cli_text.h"
 #include "codec.h"
 #include "env_uv.h"
 #include "etcd_api.h"

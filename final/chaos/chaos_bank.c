@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli.h"
+#include "cli_defaults.h"
 #include "mem.h"
 #include "pg_frontend.h"
 #include "sql_client.h"

@@ -3,7 +3,7 @@
 
 #include <utlist.h>
 
-#include "cli.h"
+#include "cli_defaults.h"
 #include "frame.h"
 #include "mem.h"
 #include "message.h"

@@ -13,14 +13,11 @@
 #include "cairn_node.h"
 #include "chaos_bank.h"
 #include "chaos_proxy.h"
-#include "cli_ask.h"
-#include "cli_defaults.h"
-#include "cli_process.h"
+#include "cli.h"
+#include "cli_launch.h"
+#include "cli_progress.h"
 #include "env_uv.h"
-#include "message.h"
-#include "metrics.h"
 
-enum { STATUS_MAX_BYTES = 16 * 1024 * 1024 };
 enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, EXIT_INCOMPLETE = 3 };
 enum fault {
     FAULT_KILL,
@@ -39,27 +36,29 @@ static const char *const fault_names[FAULT_KINDS] = {"kill", "pause", "partition
 #define HOLD_NS (300 * NS_PER_MS)
 
 struct chaos {
-    struct cli_options options;
+    struct cli_scratch_options options; /* with the defaults filled in */
     char dir[CLI_PATH_BYTES];
+    struct cli_launch launch;
     struct env *env;
-    struct rpc_context rpc;
     struct chaos_proxy *proxy;
     struct chaos_bank *bank;
-    pid_t pids[CLI_NODES_MAX + 1]; /* by node; 0: not running */
+    pid_t *pids; /* those of the launch, by node; 0: not running */
     bool interrupted;
     unsigned faults;
     uint64_t failover_sum_ms, failover_max_ms;
 };
 
 static bool start_node(struct chaos *chaos, unsigned node) {
-    struct cli_options options = chaos->options;
+    struct cli_node_setup setup = {
+        .program = chaos->options.program, .flags = *chaos->options.node_flags, .is_scratch = true};
+    struct cli_dir dir = chaos->launch.dir;
     char flag[64];
-    snprintf(flag, sizeof(flag), "--port=%u", options.port + node - 1);
-    cli_set_node_flag(&options.node_flags, flag);
-    options.port = (uint16_t)(options.port + options.nodes); /* peers use the proxy */
-    snprintf(flag, sizeof(flag), "--advertise=127.0.0.1:%u", options.port + node - 1);
-    cli_set_node_flag(&options.node_flags, flag);
-    chaos->pids[node] = cli_process_start(&options, node, options.nodes);
+    snprintf(flag, sizeof(flag), "--port=%u", dir.port + node - 1);
+    cli_set_node_flag(&setup.flags, flag);
+    dir.port = (uint16_t)(dir.port + dir.nodes); /* peers use the proxy */
+    snprintf(flag, sizeof(flag), "--advertise=127.0.0.1:%u", dir.port + node - 1);
+    cli_set_node_flag(&setup.flags, flag);
+    chaos->pids[node] = cli_process_start(&dir, &setup, node, dir.nodes);
     return chaos->pids[node] > 0;
 }
 
@@ -80,22 +79,15 @@ static void signal_node(struct chaos *chaos, unsigned node, int number) {
 /* The leader of the clock, on which every commit depends; node 1 during an election. */
 static unsigned choose_victim(struct chaos *chaos) {
     uint64_t leader = 0;
-    struct arena arena;
-    arena_init(&arena, 0);
-    for (unsigned i = 0; i < chaos->options.nodes && leader == 0; i++) {
-        struct cli_ask ask = {0};
-        struct error error;
-        const NodeStatus *status = NULL;
-        cli_ask_node(&chaos->rpc, "127.0.0.1", (uint16_t)(chaos->options.port + i),
-                     METHOD_NODE_STATUS, &ask);
-        if (cli_ask_await(&ask, &error) == STATUS_OK)
-            status = (NodeStatus *)message_unpack(&node_status__descriptor, buf_slice(&ask.reply),
-                                                  &arena, STATUS_MAX_BYTES);
+    for (unsigned node = 1; node <= chaos->options.nodes && leader == 0; node++) {
+        struct cli_endpoint endpoint = cli_launch_endpoint(&chaos->launch, node);
+        struct cli_reply reply;
+        if (cli_call(chaos->launch.connection, &endpoint, &cli_status_request, &reply) != STATUS_OK)
+            continue;
+        const NodeStatus *status = reply.message;
         for (size_t k = 0; status && k < status->n_groups; k++)
             if (status->groups[k]->group == CAIRN_CLOCK_GROUP) leader = status->groups[k]->leader;
-        cli_asks_deinit(&ask, 1);
     }
-    arena_deinit(&arena);
     return leader >= 1 && leader <= chaos->options.nodes ? (unsigned)leader : 1;
 }
 
@@ -172,13 +164,12 @@ static int incomplete(const char *reason) {
 }
 
 static int run_faults(struct chaos *chaos) {
-    const struct cli_options *options = &chaos->options;
+    const struct cli_scratch_options *options = &chaos->options;
     struct chaos_report report;
     struct error error;
     for (unsigned node = 1; node <= options->nodes; node++)
         if (!start_node(chaos, node)) return EXIT_INCOMPLETE;
-    if (!cli_await_serving(options, chaos->env, 1, options->nodes, chaos->pids))
-        return EXIT_INCOMPLETE;
+    if (!cli_await_serving(&chaos->launch, 1, options->nodes)) return EXIT_INCOMPLETE;
     if (chaos_bank_start(chaos->bank, &error) != STATUS_OK) return incomplete(error.message);
     if (!await_transfers(chaos, options->nodes)) return EXIT_VIOLATION;
     for (unsigned i = 0; i < options->faults && !chaos->interrupted; i++)
@@ -196,7 +187,7 @@ static void on_terminate(void *arg) {
 }
 
 static int run_in_scratch_directory(struct chaos *chaos) {
-    const struct cli_options *options = &chaos->options;
+    const struct cli_scratch_options *options = &chaos->options;
     env_uv_on_terminate(chaos->env, on_terminate, chaos);
     if (!mkdtemp(chaos->dir)) {
         fprintf(stderr, "cairn: cannot create %s: %s\n", chaos->dir, strerror(errno));
@@ -215,7 +206,7 @@ static int run_in_scratch_directory(struct chaos *chaos) {
 
 static int run_with_proxy(struct chaos *chaos) {
     struct error error;
-    if (!cli_ports_are_free(&chaos->options, chaos->env)) return EXIT_INCOMPLETE;
+    if (!cli_ports_are_free(&chaos->launch.dir, chaos->env)) return EXIT_INCOMPLETE;
     chaos->proxy = chaos_proxy_new(chaos->env, chaos->options.port, chaos->options.nodes, &error);
     if (!chaos->proxy) return incomplete(error.message);
     int status = run_in_scratch_directory(chaos);
@@ -223,17 +214,15 @@ static int run_with_proxy(struct chaos *chaos) {
     return status;
 }
 
-int cli_chaos(const struct cli_options *options) {
+int cli_chaos(const struct cli_scratch_options *options) {
     const char *temporary = getenv("TMPDIR");
     struct chaos chaos = {
         .options = {.port = options->port ? options->port : CLI_DEFAULT_CHAOS_PORT,
                     .nodes = options->nodes ? options->nodes : CLI_DEFAULT_NODES,
                     .faults = options->faults ? options->faults : CLI_DEFAULT_CHAOS_FAULTS,
-                    .dir = chaos.dir,
                     .node_flags = options->node_flags,
                     .wait_s = options->wait_s,
-                    .program = options->program,
-                    .scratch = true}};
+                    .program = options->program}};
     if (chaos.options.nodes < 3 || chaos.options.port + 2 * chaos.options.nodes - 1 > UINT16_MAX) {
         fputs("cairn: chaos needs at least 3 nodes, and two ports for each\n", stderr);
         return EXIT_USAGE;
@@ -241,13 +230,13 @@ int cli_chaos(const struct cli_options *options) {
     snprintf(chaos.dir, sizeof(chaos.dir), "%.300s/cairn-chaos-XXXXXX",
              temporary && *temporary ? temporary : "/tmp");
     setvbuf(stdout, NULL, _IOLBF, 0);
-    struct log log;
-    log_init_null(&log);
-    struct metrics *metrics = metrics_new();
-    chaos.env = env_uv_new(&log);
-    rpc_context_init(&chaos.rpc, chaos.env, metrics);
+    struct cli_dir dir = {
+        .path = chaos.dir, .port = chaos.options.port, .nodes = chaos.options.nodes};
+    chaos.launch = (struct cli_launch){
+        .connection = cli_connection_of_dir(&dir), .dir = dir, .wait_s = options->wait_s};
+    chaos.env = chaos.launch.connection->env;
+    chaos.pids = chaos.launch.started;
     int status = run_with_proxy(&chaos);
-    env_uv_free(chaos.env);
-    metrics_free(metrics);
+    cli_connection_close(chaos.launch.connection);
     return status;
 }

@@ -3,25 +3,37 @@
 #define CAIRN_CLI_COMMANDS_H
 
 #include "cli.h"
+#include "cli_cluster.h"
 
-/* What a command works on. */
-enum cli_target {
-    CLI_NODE,         /* the one that --host and --port name */
-    CLI_ANY_OF_NODES, /* likewise, and --host may be a list */
-    CLI_LOCAL_NODES,  /* those in --dir */
-    CLI_LOCAL_FILES,  /* their process IDs and logs, without a connection */
-    CLI_CERTIFICATES,
-    CLI_NO_CLUSTER /* other files, or temporary nodes of its own */
+/* A command's function, in the one member that has its type of options. */
+struct cli_handler {
+    int (*plain)(struct cli_connection *);
+    int (*start)(struct cli_connection *, const struct cli_start_options *);
+    int (*sql)(struct cli_connection *, const struct cli_sql_options *);
+    int (*feed)(struct cli_connection *, const struct cli_feed_options *);
+    int (*kv)(struct cli_connection *, const struct cli_kv_options *);
+    int (*wait)(struct cli_connection *, const struct cli_wait_options *);
+    int (*setting)(struct cli_connection *, const struct cli_setting_options *);
+    int (*node)(struct cli_connection *, const struct cli_node_options *);
+    int (*region)(struct cli_connection *, const struct cli_region_options *);
+    int (*range)(struct cli_connection *, const struct cli_range_options *);
+    int (*backup)(struct cli_connection *, const struct cli_backup_options *);
+    int (*snapshot)(struct cli_connection *, const struct cli_snapshot_options *);
+    /* These need no connection. */
+    int (*logs)(const struct cli_logs_options *);
+    int (*cert)(const struct cli_cert_options *);
+    int (*recover)(const struct cli_recover_options *);
+    int (*scratch)(const struct cli_scratch_options *);
+    int (*version)(void);
 };
 
 struct cli_command {
     const char *name;      /* "range" */
     const char *action;    /* "merge"; NULL for a command of one word */
     const char *arguments; /* one word for each argument it accepts: "LEFT RIGHT" */
-    int (*run)(const struct cli_options *options);
-    const char *summary; /* its line in the list of commands */
-    const char *details; /* lines that its own help adds; may be empty */
-    enum cli_target target;
+    const char *summary;   /* its line in the list of commands */
+    const char *details;   /* lines that its own help adds; may be empty */
+    enum cli_scope scope;
     const char *flags; /* the names of those that it takes, each between blanks */
     struct {
         const char *name, *help;
@@ -30,8 +42,9 @@ struct cli_command {
     const char *instead; /* what to use instead of a refused flag; or NULL */
     bool starts_nodes;   /* it passes flags on to them */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */
-    const char *example;                  /* what follows its name in a typical use */
-    const char *group; /* a heading in the list of commands, on the first row of a group */
+    struct cli_handler run;
+    const char *example; /* what follows its name in a typical use */
+    const char *group;   /* a heading in the list of commands, on the first row of a group */
 };
 
 /* Ends with a NULL name. */
@@ -47,9 +60,7 @@ struct cli_line {
 };
 struct cli_line cli_command_line(const struct cli_command *command, const char *rest);
 
-/* These print to standard output. */
-void cli_command_print_help(const struct cli_command *command);
-/* Lists the commands with this first word, or all if it is NULL. False if there are none. */
+/* Prints the commands with this first word, or all if it is NULL. False if there are none. */
 bool cli_commands_print(const char *name);
 
 #endif

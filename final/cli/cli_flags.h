@@ -4,23 +4,35 @@
 
 #include "cli_commands.h"
 
-/* A numeric macro as a string literal, for help texts. */
-#define CLI_QUOTE(token) #token
-#define CLI_TEXT_OF(macro) CLI_QUOTE(macro)
+/* What the command line said. A value that is NULL or 0 was not given. cairn.c hands each command
+ * its own part. */
+struct cli_flags {
+    struct cli_target_flags target;
+    const char *certs, *user, *database;
+    bool secure, help;
+    bool has_data_flag; /* --database was written as --data, which is also a flag of cairnd */
+    bool has_node_flag; /* --nodes was written as --node */
+    uint64_t given;     /* a bit for each row of the table of flags */
 
-/* These three return 0, or the exit status after a message on standard error. */
-int cli_usage_error(const char *format, ...) PRINTF_LIKE(1, 2);
-/* Reads the flags of any command, and leaves the other words at argv + optind. Sets a bit in *given
- * for each flag. */
-int cli_flags_parse(int argc, char **argv, struct cli_options *options, uint64_t *given);
+    const char *const *list;  /* of a command that takes "NAME..."; ends with NULL */
+    const char *arguments[4]; /* of any other */
+
+    struct cli_start_options start;
+    const char *sql[CLI_SQL_MAX];
+    size_t sql_count;
+    const char *script, *output, *to, *from, *at, *name, *cursor, *until;
+    bool full, initial_scan, force, even_if_alive, remove, follow;
+    unsigned wait_s, faults, log_lines;
+    int64_t ttl_s, revision;
+};
+
+/* These two return 0, or the exit status after a message on standard error. */
+/* Reads the flags of any command, and leaves the other words at argv + optind. */
+int cli_flags_parse(int argc, char **argv, struct cli_flags *options);
 /* Refuses a flag of another command if it would select data or a time, and warns of any other. */
-int cli_flags_check(const struct cli_command *command, const struct cli_options *options,
-                    uint64_t given);
+int cli_flags_check(const struct cli_command *command, const struct cli_flags *options);
 
-/* Flushes standard output. False, after a message on standard error, if some of it was lost. */
-bool cli_flush_output(void);
-
-/* Prints the command's flags to standard output. */
-void cli_flags_print_help(const struct cli_command *command);
+/* Prints the command's help, with its flags, to standard output. */
+void cli_command_print_help(const struct cli_command *command);
 
 #endif

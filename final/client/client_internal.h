@@ -41,8 +41,8 @@ struct client_endpoint {
     char address[RPC_ADDRESS_MAX], host[RPC_ADDRESS_MAX];
     uint16_t port;
     /* If set, it is called before each connection. Returns NULL, or a reason not to connect. */
-    const char *(*check_port)(const void *arg, uint16_t port);
-    const void *check_arg;
+    const char *(*check_port)(void *arg, uint16_t port);
+    void *check_arg;
     struct client_socket socket;
     unsigned failures; /* in a row */
     uint64_t avoid_until_ns;

@@ -6,7 +6,6 @@
 #include "cli.h"
 #include "cluster_check.h"
 #include "co.h"
-#include "env_uv.h"
 
 enum { EXIT_DIFFERENCE = 1, EXIT_INCOMPLETE = 3 };
 #define PROGRESS_INTERVAL_NS (2 * NS_PER_S)
@@ -97,25 +96,11 @@ static int run_check(struct rpc_context *rpc, const struct cli_nodes *nodes, uns
     return print_verdict(&run.totals);
 }
 
-int cli_check(const struct cli_options *options) {
-    struct log log;
-    struct error error;
-    struct rpc_context rpc;
+int cli_check(struct cli_connection *connection, const struct cli_wait_options *options) {
     struct cli_nodes nodes = {0};
-    struct arena arena;
-    int exit_status = EXIT_INCOMPLETE;
-    log_init_null(&log);
-    arena_init(&arena, 0);
-    struct metrics *metrics = metrics_new();
-    rpc_context_init(&rpc, env_uv_new(&log), metrics);
-    if (cli_find_nodes(&rpc, options, &arena, &nodes, &error) != STATUS_OK)
-        (void)fprintf(stderr, "cairn: %s\n", error.message);
-    else if (nodes.cluster_id == 0)
-        (void)fputs("cairn: the cluster is not formed yet\n", stderr);
-    else
-        exit_status = run_check(&rpc, &nodes, options->wait_s);
-    arena_deinit(&arena);
-    metrics_free(metrics);
-    env_uv_free(rpc.env);
-    return exit_status;
+    enum status status = cli_find_nodes(connection, &connection->arena, &nodes);
+    if (status == STATUS_OK && nodes.cluster_id == 0)
+        status = error_set(&connection->error, STATUS_UNAVAILABLE, "the cluster is not formed yet");
+    if (cli_report(connection, status) != 0) return EXIT_INCOMPLETE;
+    return run_check(&connection->rpc, &nodes, options->wait_s);
 }

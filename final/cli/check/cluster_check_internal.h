@@ -27,7 +27,7 @@ struct check_call {
     const void *reply; /* on success; in the arena */
 };
 
-/* cluster_check.c */
+/* cluster_check_calls.c */
 /* NULL: the node is unknown. */
 struct rpc_client *check_client(void *check, uint64_t node_id);
 enum status check_call(struct check *check, uint64_t node_id, struct check_call *call,

@@ -4,11 +4,10 @@
 
 #include "backup.h"
 #include "calendar.h"
-#include "cli_ask.h"
-#include "cli_defaults.h"
-#include "cli_endpoints.h"
+#include "cli.h"
+#include "cli_admission.h"
+#include "cli_table.h"
 #include "co.h"
-#include "env_uv.h"
 #include "feature_level.h"
 #include "mem.h"
 #include "mvcc_timestamp.h"
@@ -22,10 +21,10 @@ struct backup_command;
 typedef enum status (*command_step)(struct backup_command *command, struct error *error);
 
 struct backup_command {
-    const struct cli_options *options;
+    struct cli_connection *connection;
+    const struct cli_backup_options *options;
     const char *dir;
-    struct cli_endpoints endpoints;
-    struct rpc_context rpc;
+    struct env *env;
     struct arena arena;
     struct backup_observer observer;
     struct backup_client client;
@@ -60,7 +59,7 @@ static struct label time_label(const struct backup_command *command, hlc_timesta
 /* False if the file is damaged, which whoever needs its contents reports. */
 static bool load_steps(struct backup_command *command, const struct backup_file *file) {
     struct error ignored;
-    return backup_file_clock_steps(command->rpc.env, file, &command->steps, &ignored) == STATUS_OK;
+    return backup_file_clock_steps(command->env, file, &command->steps, &ignored) == STATUS_OK;
 }
 
 static struct label size_label(uint64_t size_bytes) {
@@ -83,10 +82,10 @@ static void clear_progress(void) {
 static void on_progress(void *arg, const char *activity, uint64_t done_bytes,
                         uint64_t total_bytes) {
     struct backup_command *command = arg;
-    if (env_now_ns(command->rpc.env) < command->progress_due_ns) return;
+    if (env_now_ns(command->env) < command->progress_due_ns) return;
     bool is_terminal = isatty(STDERR_FILENO);
     command->progress_due_ns =
-        env_deadline_ns(command->rpc.env, is_terminal ? PROGRESS_TERMINAL_NS : PROGRESS_LOG_NS);
+        env_deadline_ns(command->env, is_terminal ? PROGRESS_TERMINAL_NS : PROGRESS_LOG_NS);
     clear_progress();
     fprintf(stderr, "%s: %s", activity, size_label(done_bytes).text);
     if (total_bytes > 0)
@@ -112,7 +111,7 @@ static void on_file(void *arg, const struct backup_file *file) {
 
 static void on_hold(void *arg, uint64_t series_id, uint32_t ttl_s) {
     struct backup_command *command = arg;
-    uint64_t expiry_ns = env_wall_ns(command->rpc.env) + ttl_s * NS_PER_S;
+    uint64_t expiry_ns = env_wall_ns(command->env) + ttl_s * NS_PER_S;
     printf("the hold '" BACKUP_HOLD_NAME
            "' keeps old versions for the next backup until %.16s UTC\n",
            series_id, date_label(expiry_ns).text);
@@ -124,36 +123,43 @@ static void run_coroutine(void *arg) {
     struct backup_command *command = arg;
     command->error.status = command->running(command, &command->error);
     command->running = NULL;
-    env_stop(command->rpc.env);
+    env_stop(command->env);
 }
 
-static enum status ask_for_nodes(struct backup_command *command,
-                                 const struct cli_endpoint *endpoint, struct cli_nodes *out,
-                                 struct error *error) {
-    struct cli_options options = {.host = endpoint->host, .port = endpoint->port, .nodes = 1};
-    TRY(cli_find_nodes(&command->rpc, &options, &command->arena, out, error));
-    if (out->cluster_id != 0) return STATUS_OK;
-    return error_set(error, STATUS_UNAVAILABLE, "the node has not joined a cluster yet");
+static enum status ask_for_status(struct cli_connection *connection,
+                                  const struct cli_endpoint *node, const NodeStatus **out) {
+    struct cli_reply reply;
+    TRY(cli_call(connection, node, &cli_status_request, &reply));
+    *out = reply.message;
+    if (*out != NULL && (*out)->cluster_id != 0) return STATUS_OK;
+    return error_set(&connection->error, STATUS_UNAVAILABLE,
+                     "the node has not joined a cluster yet");
 }
 
 /* The given addresses come first, because the advertised ones may be unreachable from here. */
 static enum status find_cluster(struct backup_command *command, struct error *error) {
-    const struct cli_endpoints *given = &command->endpoints;
-    struct cli_nodes nodes;
-    size_t first = 0;
-    while (ask_for_nodes(command, &given->items[first], &nodes, error) != STATUS_OK)
-        if (++first == given->count) return error->status;
-    const char **addresses = ARENA_ARRAY(&command->arena, const char *, given->count + nodes.count);
-    for (size_t i = 0; i < given->count; i++) {
-        const struct cli_endpoint *endpoint = &given->items[(first + i) % given->count];
-        addresses[i] = arena_printf(&command->arena, "%s:%u", endpoint->host, endpoint->port);
+    struct cli_connection *connection = command->connection;
+    struct cli_endpoints given;
+    const NodeStatus *node = NULL;
+    size_t first = 0, count = 0;
+    enum status status = cli_known_endpoints(connection, &given);
+    while (status == STATUS_OK &&
+           ask_for_status(connection, &given.items[first], &node) != STATUS_OK)
+        if (++first == given.count) status = connection->error.status;
+    if (status != STATUS_OK) return error_set(error, status, "%s", connection->error.message);
+    cli_admit_cluster(connection, node->cluster_id);
+    const char **addresses =
+        ARENA_ARRAY(&command->arena, const char *, given.count + 1 + node->n_peers);
+    for (size_t i = 0; i < given.count; i++) {
+        const struct cli_endpoint *endpoint = &given.items[(first + i) % given.count];
+        addresses[count++] = arena_printf(&command->arena, "%s:%u", endpoint->host, endpoint->port);
     }
-    for (size_t i = 0; i < nodes.count; i++)
-        addresses[given->count + i] = nodes.items[i].address;
-    command->rpc.self.cluster_id = nodes.cluster_id;
-    command->client = (struct backup_client){.rpc = &command->rpc,
+    addresses[count++] = node->address;
+    for (size_t i = 0; i < node->n_peers; i++)
+        addresses[count++] = node->peers[i]->address;
+    command->client = (struct backup_client){.rpc = &connection->rpc,
                                              .addresses = addresses,
-                                             .address_count = given->count + nodes.count,
+                                             .address_count = count,
                                              .retry_ns = command->options->wait_s * NS_PER_S};
     return STATUS_OK;
 }
@@ -161,11 +167,11 @@ static enum status find_cluster(struct backup_command *command, struct error *er
 static enum status run_connected(struct backup_command *command, command_step step,
                                  struct error *error) {
     TRY(find_cluster(command, error));
-    struct co_pool *pool = co_pool_new(command->rpc.env, 1);
+    struct co_pool *pool = co_pool_new(command->env, 1);
     command->running = step;
     enum status status = co_spawn(pool, run_coroutine, command, NULL);
     while (status == STATUS_OK && command->running != NULL)
-        env_run(command->rpc.env);
+        env_run(command->env);
     backup_client_deinit(&command->client);
     co_pool_free(pool);
     *error = command->error;
@@ -175,7 +181,7 @@ static enum status run_connected(struct backup_command *command, command_step st
 static enum status take_backup(struct backup_command *command, struct error *error) {
     int64_t ttl_s = command->options->ttl_s != 0 ? command->options->ttl_s : TTL_DEFAULT_S;
     struct backup_options options = {
-        .dir = command->dir, .full = command->options->backup.full, .ttl_s = (uint32_t)ttl_s};
+        .dir = command->dir, .full = command->options->full, .ttl_s = (uint32_t)ttl_s};
     return backup_take(&command->client, &options, &command->observer, error);
 }
 
@@ -184,7 +190,7 @@ static enum status run_backup(struct backup_command *command, struct error *erro
 }
 
 static enum status open_series(struct backup_command *command, struct error *error) {
-    TRY(backup_series_open(command->rpc.env, command->dir, &command->series, error));
+    TRY(backup_series_open(command->env, command->dir, &command->series, error));
     for (size_t i = command->series.count; i > 0; i--) {
         const struct backup_entry *entry = &command->series.entries[i - 1];
         if (entry->problem.status == STATUS_OK && load_steps(command, &entry->file)) break;
@@ -195,7 +201,7 @@ static enum status open_series(struct backup_command *command, struct error *err
 
 static bool parse_wall_time(struct backup_command *command, const char *text, uint64_t *out_ns) {
     struct sql_error ignored = {0};
-    return sql_history_parse_utc(text, env_wall_ns(command->rpc.env), &command->arena, out_ns,
+    return sql_history_parse_utc(text, env_wall_ns(command->env), &command->arena, out_ns,
                                  &ignored) == STATUS_OK;
 }
 
@@ -203,7 +209,7 @@ static bool parse_wall_time(struct backup_command *command, const char *text, ui
  * the future still shows that there was one. */
 static bool hides_step(const struct backup_command *command, const struct backup_manifest *backup,
                        uint64_t time_ns) {
-    uint64_t future_ns = env_wall_ns(command->rpc.env) + CLOCK_LEAD_MAX_NS;
+    uint64_t future_ns = env_wall_ns(command->env) + CLOCK_LEAD_MAX_NS;
     return backup->feature_level < FEATURE_LEVEL_2 && !backup_is_full(backup) &&
            hlc_to_wall_ns(backup->after) < time_ns && time_ns < future_ns &&
            future_ns < hlc_to_wall_ns(backup->upto);
@@ -257,7 +263,7 @@ static enum status restore_chain(struct backup_command *command, struct error *e
 }
 
 static enum status run_restore(struct backup_command *command, struct error *error) {
-    const char *text = command->options->backup.at;
+    const char *text = command->options->at;
     hlc_timestamp at = HLC_MAX;
     TRY(open_series(command, error));
     for (size_t i = 0; i < command->series.count; i++)
@@ -319,13 +325,10 @@ static enum status run_list(struct backup_command *command, struct error *error)
     static const char *const columns[] = {"file", "kind", "as of", "versions", "kv keys", "size"};
     const struct backup_series *series = &command->series;
     struct cli_table table;
-    struct buf text = BUF_INIT;
     TRY(open_series(command, error));
-    cli_table_init(&table, ARRAY_LEN(columns));
-    for (size_t i = 0; i < ARRAY_LEN(columns); i++) {
-        cli_table_add(&table, slice_of_string(columns[i]));
+    cli_table_init_named(&table, columns, ARRAY_LEN(columns));
+    for (size_t i = 0; i < ARRAY_LEN(columns); i++)
         table.right_aligned[i] = i >= 3;
-    }
     for (size_t i = 0; i < series->count; i++) {
         const struct backup_file *file = &series->entries[i].file;
         if (series->entries[i].problem.status != STATUS_OK) continue;
@@ -336,10 +339,8 @@ static enum status run_list(struct backup_command *command, struct error *error)
         cli_table_printf(&table, "%" PRIu64, file->manifest.etcd_key_count);
         cli_table_printf(&table, "%s", size_label(file->manifest.size_bytes).text);
     }
-    cli_table_render(&table, false, &text);
-    printf("%.*s\n", (int)text.len, (const char *)text.data);
-    buf_deinit(&text);
-    cli_table_deinit(&table);
+    cli_table_print(&table);
+    putchar('\n');
     print_coverage(command);
     return report_problems(series, error);
 }
@@ -350,7 +351,7 @@ static enum status run_verify(struct backup_command *command, struct error *erro
         struct backup_entry *entry = &command->series.entries[i];
         if (entry->problem.status != STATUS_OK) continue;
         enum status status =
-            backup_verify(command->rpc.env, &entry->file, &command->observer, &entry->problem);
+            backup_verify(command->env, &entry->file, &command->observer, &entry->problem);
         clear_progress();
         if (status == STATUS_OK) printf("%s: ok\n", entry->file.path);
     }
@@ -365,52 +366,48 @@ static int usage_error(const char *name, const char *problem) {
     return 2;
 }
 
-static int run_command(const struct cli_options *options, const char *name, const char *dir,
-                       command_step step) {
+static int run_command(struct cli_connection *connection, const struct cli_backup_options *options,
+                       const char *name, const char *dir, command_step step) {
     if (dir == NULL || dir[0] == '\0')
         return usage_error(name, step == run_backup ? "needs --to=PATH" : "needs --from=PATH");
     if (strstr(dir, "://") != NULL) return usage_error(name, "takes a local directory, not a URL");
     if (strcmp(options->database, CLI_DEFAULT_DATABASE) != 0)
         return usage_error(name, "covers all databases and does not take --database");
     struct backup_command command = {
+        .connection = connection,
+        .env = connection->env,
         .options = options,
         .dir = dir,
         .observer = {on_progress, on_warning, on_file, on_hold, &command}};
-    if (!cli_endpoints_parse(options, &command.endpoints)) return 2;
-    struct metrics *metrics = metrics_new();
     struct error error = {0};
-    struct log log;
-    log_init_null(&log);
-    rpc_context_init(&command.rpc, env_uv_new(&log), metrics);
-    command.progress_due_ns = env_deadline_ns(command.rpc.env, PROGRESS_TERMINAL_NS);
+    command.progress_due_ns = env_deadline_ns(command.env, PROGRESS_TERMINAL_NS);
     enum status status = step(&command, &error);
     clear_progress();
     if (status != STATUS_OK) fprintf(stderr, "cairn: %s failed: %s\n", name, error.message);
     backup_series_close(&command.series);
     arena_deinit(&command.arena);
-    metrics_free(metrics);
-    env_uv_free(command.rpc.env);
     return status == STATUS_OK ? 0 : 1;
 }
 
-static const char *directory_to_inspect(const struct cli_options *options) {
-    if (options->arguments[0] != NULL) return options->arguments[0];
-    return options->backup.from != NULL ? options->backup.from : options->backup.to;
+static const char *directory_to_inspect(const struct cli_backup_options *options) {
+    if (options->path != NULL) return options->path;
+    return options->from != NULL ? options->from : options->to;
 }
 
-int cli_backup(const struct cli_options *options) {
+int cli_backup(struct cli_connection *connection, const struct cli_backup_options *options) {
     if (options->ttl_s > TTL_MAX_S) return usage_error("backup", "takes a --ttl of at most 365d");
-    return run_command(options, "backup", options->backup.to, run_backup);
+    return run_command(connection, options, "backup", options->to, run_backup);
 }
 
-int cli_backup_list(const struct cli_options *options) {
-    return run_command(options, "backup list", directory_to_inspect(options), run_list);
+int cli_backup_list(struct cli_connection *connection, const struct cli_backup_options *options) {
+    return run_command(connection, options, "backup list", directory_to_inspect(options), run_list);
 }
 
-int cli_backup_verify(const struct cli_options *options) {
-    return run_command(options, "backup verify", directory_to_inspect(options), run_verify);
+int cli_backup_verify(struct cli_connection *connection, const struct cli_backup_options *options) {
+    return run_command(connection, options, "backup verify", directory_to_inspect(options),
+                       run_verify);
 }
 
-int cli_restore(const struct cli_options *options) {
-    return run_command(options, "restore", options->backup.from, run_restore);
+int cli_restore(struct cli_connection *connection, const struct cli_backup_options *options) {
+    return run_command(connection, options, "restore", options->from, run_restore);
 }

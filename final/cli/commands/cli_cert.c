@@ -1,17 +1,17 @@
-/* cli_cert.c - `cairn cert`, and the certificates of `cairn cluster start --secure`. */
+/* cli_cert.c - `cairn cert`. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "certificate.h"
+#include "cli.h"
 #include "cli_process.h"
-#include "cli_security.h"
+#include "cli_table.h"
 #include "mem.h"
 
-static const char *dir_of(const struct cli_options *options) {
+static const char *dir_of(const struct cli_cert_options *options) {
     return options->certs != NULL ? options->certs : "certs";
 }
 
@@ -47,13 +47,13 @@ static void report(const struct certificate_paths *paths, int64_t ttl_s, char *o
     mem_free(hosts);
 }
 
-static int create(const struct cli_options *options, enum certificate_kind kind) {
+static int create(const struct cli_cert_options *options, enum certificate_kind kind) {
     const char *output = options->output != NULL ? options->output : dir_of(options);
     struct certificate_request request = {.kind = kind,
                                           .ca_dir = dir_of(options),
                                           .output_dir = output,
-                                          .user = options->arguments[0],
-                                          .hosts = options->list,
+                                          .user = options->user,
+                                          .hosts = options->hosts,
                                           .now_s = time(NULL),
                                           .lifetime_s = options->ttl_s,
                                           .replace = options->force};
@@ -74,12 +74,14 @@ static int create(const struct cli_options *options, enum certificate_kind kind)
     return created ? 0 : 1;
 }
 
-int cli_cert_ca(const struct cli_options *options) { return create(options, CERTIFICATE_CA); }
+int cli_cert_ca(const struct cli_cert_options *options) { return create(options, CERTIFICATE_CA); }
 
-int cli_cert_node(const struct cli_options *options) { return create(options, CERTIFICATE_NODE); }
+int cli_cert_node(const struct cli_cert_options *options) {
+    return create(options, CERTIFICATE_NODE);
+}
 
-int cli_cert_client(const struct cli_options *options) {
-    if (options->arguments[0] != NULL) return create(options, CERTIFICATE_CLIENT);
+int cli_cert_client(const struct cli_cert_options *options) {
+    if (options->user != NULL) return create(options, CERTIFICATE_CLIENT);
     fputs("cairn: cert client needs a USER\n", stderr);
     return 2;
 }
@@ -109,7 +111,7 @@ static bool add_row(struct cli_table *table, const char *dir, const char *file) 
     return true;
 }
 
-int cli_cert_list(const struct cli_options *options) {
+int cli_cert_list(const struct cli_cert_options *options) {
     static const char *const header[] = {"file", "name", "issuer", "expires", "hosts"};
     struct dirent **entries;
     int count = scandir(dir_of(options), &entries, is_certificate, alphasort), status = 0;
@@ -118,76 +120,12 @@ int cli_cert_list(const struct cli_options *options) {
         return 1;
     }
     struct cli_table table;
-    struct buf text = BUF_INIT;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t i = 0; i < ARRAY_LEN(header); i++)
-        cli_table_add(&table, slice_of_string(header[i]));
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (int i = 0; i < count; i++) {
         if (!add_row(&table, dir_of(options), entries[i]->d_name)) status = 1;
         free(entries[i]);
     }
     free(entries);
-    cli_table_render(&table, false, &text);
-    fwrite(text.data, 1, text.len, stdout);
-    buf_deinit(&text);
-    cli_table_deinit(&table);
+    cli_table_print(&table);
     return status;
-}
-
-/* ---- a local cluster ------------------------------------------------------------------------ */
-
-static bool create_missing(const char *dir) {
-    struct certificate_request requests[] = {
-        {.kind = CERTIFICATE_CA},
-        {.kind = CERTIFICATE_NODE},
-        {.kind = CERTIFICATE_CLIENT, .user = TLS_NAME_ADMINISTRATOR},
-        {.kind = CERTIFICATE_CLIENT, .user = TLS_NAME_MONITOR}};
-    for (size_t i = 0; i < ARRAY_LEN(requests); i++) {
-        struct error error;
-        requests[i].ca_dir = dir;
-        requests[i].now_s = time(NULL);
-        enum status status = certificate_create(&requests[i], &error);
-        if (status == STATUS_OK || status == STATUS_EXISTS) continue;
-        fprintf(stderr, "cairn: %s\n", error.message);
-        return false;
-    }
-    return true;
-}
-
-static bool link_directory(const char *target, const char *link) {
-    char *current = realpath(link, NULL), *wanted = realpath(target, NULL);
-    bool linked = wanted != NULL &&
-                  ((current != NULL && strcmp(current, wanted) == 0) || symlink(wanted, link) == 0);
-    if (!linked)
-        fprintf(stderr, "cairn: cannot link %s to %s: %s\n", link, target, strerror(errno));
-    free(current);
-    free(wanted);
-    return linked;
-}
-
-bool cli_cert_prepare_cluster(const struct cli_options *options, const char *dir) {
-    if (access(dir, F_OK) != 0 && cli_process_any_runs(options)) {
-        fprintf(stderr, "cairn: the cluster in %s runs without TLS; run cairn cluster stop first\n",
-                options->dir);
-        return false;
-    }
-    if (options->certs == NULL) return cli_make_dir(dir) && create_missing(dir);
-    return cli_make_dir(options->dir) && link_directory(options->certs, dir);
-}
-
-/* Percent-encoding protects the path from both the shell and libpq. */
-static void print_parameter(const char *name, const char *path) {
-    printf("&%s=", name);
-    for (; *path != '\0'; path++)
-        printf(strchr(" %&'=?#", *path) != NULL ? "%%%02X" : "%c", *path);
-}
-
-void cli_cert_print_psql(const struct cli_options *options) {
-    struct certificate_paths paths;
-    (void)certificate_files(options->certs, CERTIFICATE_CLIENT, TLS_NAME_ADMINISTRATOR, &paths);
-    printf("psql 'postgresql://cairn@localhost:%u/cairn?sslmode=verify-full", options->port);
-    print_parameter("sslrootcert", paths.ca);
-    print_parameter("sslcert", paths.certificate);
-    print_parameter("sslkey", paths.key);
-    puts("'");
 }

@@ -10,9 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli_endpoints.h"
-#include "cli_target.h"
-#include "env_uv.h"
+#include "cli.h"
+#include "cli_progress.h"
 #include "mvcc_timestamp.h"
 #include "pg_frontend.h"
 #include "sql_client.h"
@@ -25,7 +24,8 @@
 enum { OUTPUT_BUFFER_BYTES = 64 * 1024 };
 
 struct consumer {
-    const struct cli_options *options;
+    struct cli_connection *connection;
+    const struct cli_feed_options *options;
     struct env *env;
     struct arena arena;
     const char *name, *tables; /* as SQL; NULL: not given */
@@ -86,7 +86,7 @@ static bool is_transient(struct slice sqlstate) {
 /* The server warns if the feed starts after `until`. That is no mistake if both mean the
  * present. */
 static void on_late_start(struct consumer *consumer) {
-    const struct cli_feed_options *options = &consumer->options->feed;
+    const struct cli_feed_options *options = consumer->options;
     if (options->until == NULL || strcmp(options->until, "now") == 0 || consumer->resolved != 0)
         return;
     if (options->cursor != NULL && !consumer->existed)
@@ -133,7 +133,7 @@ static enum status execute(struct consumer *consumer, struct buf *sql) {
 
 /* A consumer that expects to resume, as after a restore, must learn that its feed is a new one. */
 static void report_start(const struct consumer *consumer) {
-    const struct cli_feed_options *options = &consumer->options->feed;
+    const struct cli_feed_options *options = consumer->options;
     if (consumer->existed && consumer->create_count == 1) {
         if (options->cursor != NULL)
             fprintf(stderr,
@@ -153,7 +153,7 @@ static void report_start(const struct consumer *consumer) {
 }
 
 static enum status create_feed(struct consumer *consumer) {
-    const struct cli_options *options = consumer->options;
+    const struct cli_feed_options *options = consumer->options;
     struct buf sql = BUF_INIT;
     buf_append_string(&sql, "SET client_min_messages = notice; SELECT now()");
     TRY(execute(consumer, &sql));
@@ -161,9 +161,9 @@ static enum status create_feed(struct consumer *consumer) {
     consumer->create_count++;
     buf_printf(&sql, "CREATE FEED IF NOT EXISTS %s FOR %s WITH (", consumer->name,
                consumer->tables);
-    if (options->feed.initial_scan) buf_append_string(&sql, "initial_scan, ");
+    if (options->initial_scan) buf_append_string(&sql, "initial_scan, ");
     if (options->ttl_s != 0) buf_printf(&sql, "ttl = '%" PRId64 "s', ", options->ttl_s);
-    buf_printf(&sql, "cursor = %s", literal(consumer, options->feed.cursor));
+    buf_printf(&sql, "cursor = %s", literal(consumer, options->cursor));
     buf_append_byte(&sql, ')');
     TRY(execute(consumer, &sql));
     consumer->created = true;
@@ -199,7 +199,7 @@ static enum status acknowledge(struct consumer *consumer, bool is_last) {
 }
 
 static void start_stream(struct consumer *consumer) {
-    const struct cli_feed_options *options = &consumer->options->feed;
+    const struct cli_feed_options *options = consumer->options;
     struct buf sql = BUF_INIT;
     if (consumer->name != NULL)
         buf_printf(&sql, "COPY (READ FEED %s WITH (", consumer->name);
@@ -223,11 +223,9 @@ static void start_stream(struct consumer *consumer) {
 
 static enum status connect_to(struct consumer *consumer, const struct cli_endpoint *node,
                               struct sql_client **out) {
-    const struct cli_options *options = consumer->options;
-    if (cli_target_checks_each_connection(options))
-        TRY(cli_target_check(options, node->port, &consumer->error));
-    return sql_client_connect(consumer->env, node->host, node->port, "cairn", options->database,
-                              CALL_TIMEOUT_NS, out, &consumer->error);
+    const struct cli_feed_options *options = consumer->options;
+    struct cli_sql_login login = {.database = options->database, .timeout_ns = CALL_TIMEOUT_NS};
+    return cli_connect_sql(consumer->connection, node, &login, out, &consumer->error);
 }
 
 static bool is_busy(struct consumer *consumer, const struct sql_client *client) {
@@ -259,9 +257,10 @@ static enum status follow(struct consumer *consumer, const struct cli_endpoint *
 }
 
 static int follow_with_failover(struct consumer *consumer) {
-    const struct cli_options *options = consumer->options;
+    const struct cli_feed_options *options = consumer->options;
     struct cli_endpoints nodes;
-    if (!cli_endpoints_parse(options, &nodes)) return 2;
+    if (cli_report(consumer->connection, cli_known_endpoints(consumer->connection, &nodes)) != 0)
+        return 2;
     for (unsigned attempt = 0;; attempt++) {
         uint64_t earlier_ns = consumer->progress_ns;
         enum status status = follow(consumer, &nodes.items[attempt % nodes.count]);
@@ -305,28 +304,27 @@ static const char *quote_table(struct arena *arena, const char *text) {
 
 /* Returns what is wrong with the arguments, or NULL. */
 static const char *take_arguments(struct consumer *consumer) {
-    const struct cli_options *options = consumer->options;
+    const struct cli_feed_options *options = consumer->options;
     struct arena *arena = &consumer->arena;
-    for (const char *const *word = options->list; *word != NULL; word++) {
+    for (const char *const *word = options->tables; *word != NULL; word++) {
         const char *table = quote_table(arena, *word);
         if (table == NULL) return arena_printf(arena, "\"%s\" is not a table name", *word);
         consumer->tables =
             consumer->tables ? arena_printf(arena, "%s, %s", consumer->tables, table) : table;
     }
-    if (options->feed.name != NULL) consumer->name = sql_quote_name(arena, options->feed.name);
+    if (options->name != NULL) consumer->name = sql_quote_name(arena, options->name);
     if (consumer->tables == NULL && consumer->name == NULL) return "feed needs a table or --name";
-    if (consumer->tables == NULL && options->feed.initial_scan)
-        return "--initial-scan needs a table";
+    if (consumer->tables == NULL && options->initial_scan) return "--initial-scan needs a table";
     if (options->ttl_s != 0 && (consumer->tables == NULL || consumer->name == NULL))
         return "--ttl needs a table and --name";
     return NULL;
 }
 
-int cli_feed(const struct cli_options *options) {
-    struct log log;
-    log_init_null(&log);
-    struct consumer consumer = {
-        .options = options, .env = env_uv_new(&log), .silence_limit_ns = CALL_TIMEOUT_NS};
+int cli_feed(struct cli_connection *connection, const struct cli_feed_options *options) {
+    struct consumer consumer = {.connection = connection,
+                                .options = options,
+                                .env = connection->env,
+                                .silence_limit_ns = CALL_TIMEOUT_NS};
     arena_init(&consumer.arena, 0);
     (void)setvbuf(stdout, NULL, _IONBF, 0);
     const char *problem = take_arguments(&consumer);
@@ -335,6 +333,5 @@ int cli_feed(const struct cli_options *options) {
     write_line(&consumer, SLICE_EMPTY, true);
     buf_deinit(&consumer.output);
     arena_deinit(&consumer.arena);
-    env_uv_free(consumer.env);
     return exit_status;
 }

@@ -7,7 +7,6 @@
 
 #include "cairn.h"
 #include "cli.h"
-#include "cli_client.h"
 #include "cli_input.h"
 #include "etcd_api.h"
 #include "flag_value.h"
@@ -111,46 +110,49 @@ static int execute(struct cairn *client, kv_action *action, const struct kv_requ
 
 /* ---- one command from the command line ------------------------------------------------------ */
 
-static int run(const struct cli_options *options, kv_action *action, struct cairn_bytes value) {
-    const char *key = options->arguments[0];
+static int run(struct cli_connection *connection, const struct cli_kv_options *options,
+               kv_action *action, struct cairn_bytes value) {
+    const char *key = options->key;
     if (key == NULL && action != scan_keys && action != watch_keys)
         return fail(2, "KEY is missing");
     struct kv_request request = {cairn_text(key != NULL ? key : ""), value, options->ttl_s,
                                  options->revision};
-    struct cairn *client = cli_client_open(options);
+    struct cairn *client = cli_connect_kv(connection);
     int status = client != NULL ? execute(client, action, &request) : 2;
     cairn_close(client);
     return status;
 }
 
-int cli_kv_put(const struct cli_options *options) {
-    const char *value = options->arguments[1];
+int cli_kv_put(struct cli_connection *connection, const struct cli_kv_options *options) {
+    const char *value = options->value;
     if (value == NULL)
         return fail(2, "kv put takes KEY and VALUE; - reads the value from standard input");
-    if (strcmp(value, "-") != 0) return run(options, put_key, cairn_text(value));
+    if (strcmp(value, "-") != 0) return run(connection, options, put_key, cairn_text(value));
     /* Input that fills the buffer makes the request too large, so nothing is ever truncated. */
     char *input = mem_alloc(ETCD_MAX_REQUEST_BYTES);
     size_t len = fread(input, 1, ETCD_MAX_REQUEST_BYTES, stdin);
-    int status = ferror(stdin) ? fail(3, "cannot read the input")
-                               : run(options, put_key, (struct cairn_bytes){input, len});
+    int status = ferror(stdin)
+                     ? fail(3, "cannot read the input")
+                     : run(connection, options, put_key, (struct cairn_bytes){input, len});
     mem_free(input);
     return status;
 }
 
-int cli_kv_get(const struct cli_options *options) {
-    return run(options, isatty(STDOUT_FILENO) ? show_value : copy_value, cairn_text(""));
+int cli_kv_get(struct cli_connection *connection, const struct cli_kv_options *options) {
+    return run(connection, options, isatty(STDOUT_FILENO) ? show_value : copy_value,
+               cairn_text(""));
 }
 
-int cli_kv_delete(const struct cli_options *options) {
-    return run(options, delete_key, cairn_text(""));
+int cli_kv_delete(struct cli_connection *connection, const struct cli_kv_options *options) {
+    return run(connection, options, delete_key, cairn_text(""));
 }
 
-int cli_kv_scan(const struct cli_options *options) {
-    return run(options, scan_keys, cairn_text(""));
+int cli_kv_scan(struct cli_connection *connection, const struct cli_kv_options *options) {
+    return run(connection, options, scan_keys, cairn_text(""));
 }
 
-int cli_kv_watch(const struct cli_options *options) {
-    return run(options, watch_keys, cairn_text(""));
+int cli_kv_watch(struct cli_connection *connection, const struct cli_kv_options *options) {
+    return run(connection, options, watch_keys, cairn_text(""));
 }
 
 /* ---- the prompt ----------------------------------------------------------------------------- */
@@ -264,8 +266,8 @@ static int run_script(struct cairn *client) {
     return worst;
 }
 
-int cli_kv_prompt(const struct cli_options *options) {
-    struct cairn *client = cli_client_open(options);
+int cli_kv_prompt(struct cli_connection *connection) {
+    struct cairn *client = cli_connect_kv(connection);
     if (client == NULL) return 2;
     int status = isatty(STDIN_FILENO) ? run_terminal(client) : run_script(client);
     cairn_close(client);

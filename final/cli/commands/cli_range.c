@@ -8,11 +8,11 @@
 
 #include "cairn_node.h"
 #include "cli.h"
-#include "cli_ask.h"
 #include "cli_key.h"
 #include "cli_progress.h"
-#include "cluster.h"
-#include "env_uv.h"
+#include "cli_survey.h"
+#include "cli_table.h"
+#include "cli_text.h"
 #include "mem.h"
 #include "range_merge.h"
 #include "range_names.h"
@@ -24,13 +24,6 @@
 #define TAKE_OVER_NS NS_PER_S /* after an election timeout a leader gives up on its heir */
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
 enum { LEADER_ROUNDS = 5, TRANSFER_ROUNDS = 3 };
-
-bool cli_parse_number(const char *text, unsigned long max, unsigned long *out) {
-    char *end;
-    if (!text) return false;
-    *out = strtoul(text, &end, 10);
-    return *text >= '0' && *text <= '9' && *end == '\0' && *out > 0 && *out <= max;
-}
 
 /* Who is down, or does not lead, has less to say than the others. */
 static int weight_of(enum status status) {
@@ -51,27 +44,27 @@ struct question {
 
 /* A node without a majority keeps a request until its deadline, so we check on a slow node.
  * NOT_LEADER: it cannot serve, though another node might. */
-static enum status await_while_healthy(struct cli_ask *ask, const char *host, uint16_t port,
-                                       struct error *error) {
+static enum status await_while_healthy(struct cli_connection *connection, struct cli_ask *ask,
+                                       const struct cli_endpoint *node, struct error *error) {
     bool was_healthy = false;
-    struct error trouble;
     cli_progress_begin(ask->env, "waiting for the range's leader", NULL, NULL);
     while (!ask->answered) {
         cli_pause_until(ask->env, HEALTH_INTERVAL_NS, &ask->answered);
         if (ask->answered) break;
-        was_healthy = cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK;
+        was_healthy = cli_ask_health(connection, node, NULL) == STATUS_OK;
         if (!was_healthy) break;
     }
     cli_progress_end();
     if (!ask->answered)
         return error_set(error, STATUS_NOT_LEADER,
-                         "gave up waiting for %s:%u: %s; is a majority of the nodes up?", host,
-                         port, trouble.message);
+                         "gave up waiting for %s:%u: %s; is a majority of the nodes up?",
+                         node->host, node->port, connection->error.message);
     if (was_healthy && ask->status == STATUS_DEADLINE)
-        return error_set(error, STATUS_DEADLINE, "%s:%u did not finish in time", host, port);
+        return error_set(error, STATUS_DEADLINE, "%s:%u did not finish in time", node->host,
+                         node->port);
     /* A node that is well says UNAVAILABLE of another one. Nobody has a better reason to give. */
     if (ask->status == STATUS_UNAVAILABLE && rpc_client_connected(ask->client) &&
-        cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK)
+        cli_ask_health(connection, node, NULL) == STATUS_OK)
         return error_set(error, STATUS_BUSY, "%s", ask->error.message);
     return cli_ask_await(ask, error);
 }
@@ -99,65 +92,63 @@ static enum status check_target(const struct question *question, const struct cl
 }
 
 /* Replies are appended: protobuf reads them as one message with the lists of all. */
-static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *options,
-                             const struct question *question, struct buf *reply,
-                             struct error *best) {
-    struct buf payload = BUF_INIT;
+static enum status ask_nodes(struct cli_connection *connection, const struct question *question,
+                             struct buf *reply, struct error *best) {
+    struct cli_request request = {.method = question->method,
+                                  .timeout_ns = question->timeout_ns,
+                                  .message = question->message};
     struct cli_nodes nodes = {0};
     struct arena arena;
     arena_init(&arena, 0);
-    best->status = cli_find_nodes(rpc, options, &arena, &nodes, best); /* no node holds all */
-    if (best->status == STATUS_OK) best->status = check_target(question, &nodes, best);
+    if (cli_find_nodes(connection, &arena, &nodes) == STATUS_OK) /* no node holds all */
+        best->status = check_target(question, &nodes, best);
+    else
+        *best = connection->error;
     size_t count = best->status == STATUS_OK ? nodes.count : 0;
-    if (question->message) rpc_pack(&payload, question->message);
     for (size_t k = 0, asked = 0; k < count; k++) {
         struct cli_ask ask;
         struct error error;
-        char host[MEMBER_ADDRESS_MAX];
-        uint16_t port;
+        struct cli_endpoint node;
         if (nodes.items[k].gateway) continue;
         if (question->audience == THE_HEIR && nodes.items[k].id != heir_of(question)) continue;
-        if (address_parse(nodes.items[k].address, host, &port, &error) != STATUS_OK) continue;
-        cli_tell_node(rpc, host, port, question->method, buf_slice(&payload), question->timeout_ns,
-                      &ask);
-        error.status = await_while_healthy(&ask, host, port, &error);
+        if (!cli_endpoint_parse(nodes.items[k].address, &node)) continue;
+        cli_call_begin(connection, &node, &request, &ask);
+        error.status = await_while_healthy(connection, &ask, &node, &error);
         if (asked++ == 0 || weight_of(error.status) > weight_of(best->status)) *best = error;
         buf_append_slice(reply, buf_slice(&ask.reply));
         cli_asks_deinit(&ask, 1);
         bool is_final = weight_of(error.status) > weight_of(STATUS_NOT_LEADER);
         if (is_final && question->audience == FIRST_THAT_CAN) break;
     }
-    buf_deinit(&payload);
     arena_deinit(&arena);
     return best->status;
 }
 
 /* The range may be changing hands, perhaps to a node that we have asked already: a leader whose own
  * replica is to go hands over, and so does one that is called back to the clock's node. */
-static enum status ask_leader(struct rpc_context *rpc, const struct cli_options *options,
-                              const struct question *question, struct buf *reply,
-                              struct error *error) {
-    enum status status = ask_nodes(rpc, options, question, reply, error);
+static enum status ask_leader(struct cli_connection *connection, const struct question *question,
+                              struct buf *reply, struct error *error) {
+    enum status status = ask_nodes(connection, question, reply, error);
     for (int round = 1; status == STATUS_NOT_LEADER && round < LEADER_ROUNDS; round++) {
-        cli_pause(rpc->env, HAND_OVER_NS);
-        status = ask_nodes(rpc, options, question, reply, error);
+        cli_pause(connection->env, HAND_OVER_NS);
+        status = ask_nodes(connection, question, reply, error);
     }
     return status;
 }
 
 /* A leader answers as soon as it begins to hand over, and stays if the heir does not take over.
  * So we put the same question to the heir, which agrees only once it leads. */
-static enum status ask_to_transfer(struct rpc_context *rpc, const struct cli_options *options,
+static enum status ask_to_transfer(struct cli_connection *connection,
                                    const struct question *transfer, struct buf *reply,
                                    struct error *error) {
     struct question to_heir = *transfer;
     to_heir.audience = THE_HEIR;
     for (int round = 0; round < TRANSFER_ROUNDS; round++) {
-        TRY(ask_leader(rpc, options, transfer, reply, error));
-        uint64_t give_up_ns = env_now_ns(rpc->env) + TAKE_OVER_NS;
-        while (env_now_ns(rpc->env) < give_up_ns) {
-            if (ask_nodes(rpc, options, &to_heir, reply, error) == STATUS_OK) return STATUS_OK;
-            cli_pause(rpc->env, LOOK_INTERVAL_NS);
+        TRY(ask_leader(connection, transfer, reply, error));
+        uint64_t give_up_ns = env_now_ns(connection->env) + TAKE_OVER_NS;
+        while (env_now_ns(connection->env) < give_up_ns) {
+            if (ask_nodes(connection, &to_heir, reply, error) == STATUS_OK) return STATUS_OK;
+            cli_pause(connection->env, LOOK_INTERVAL_NS);
         }
     }
     return error_set(error, STATUS_BUSY,
@@ -177,29 +168,21 @@ static void advise(uint32_t method, enum status status) {
 }
 
 /* 0 or, after saying why, 1. */
-static int ask(const struct cli_options *options, const struct question *question,
+static int ask(struct cli_connection *connection, const struct question *question,
                struct buf *reply) {
-    struct log log;
     struct error error = {.message = ""};
-    struct rpc_context rpc;
-    log_init_null(&log);
-    struct env *env = env_uv_new(&log);
-    struct metrics *metrics = metrics_new();
-    rpc_context_init(&rpc, env, metrics);
     enum status status;
     if (question->method == METHOD_RANGE_MOVE)
-        status = ask_leader(&rpc, options, question, reply, &error);
+        status = ask_leader(connection, question, reply, &error);
     else if (question->method == METHOD_RANGE_TRANSFER)
-        status = ask_to_transfer(&rpc, options, question, reply, &error);
+        status = ask_to_transfer(connection, question, reply, &error);
     else
-        status = ask_nodes(&rpc, options, question, reply, &error);
+        status = ask_nodes(connection, question, reply, &error);
     bool is_optional = question->method == METHOD_RANGE_NAMES; /* older releases lack it */
     if (status != STATUS_OK && !(is_optional && status == STATUS_UNSUPPORTED))
         fprintf(stderr, "cairn: %s%s\n", is_optional ? "cannot name the tables: " : "",
                 error.message);
     advise(question->method, status);
-    metrics_free(metrics);
-    env_uv_free(env);
     return status == STATUS_OK ? 0 : 1;
 }
 
@@ -250,7 +233,6 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
                       &contents);
     cli_table_add(table, contents.len > 0 ? buf_slice(&contents) : SLICE_LITERAL("-"));
     buf_deinit(&contents);
-    table->rows++;
 }
 
 /* Of the reports on one range the newest comes first, and of these its leader's. */
@@ -283,32 +265,30 @@ static uint64_t leader_of(Cairn__RangeReport *const *reports, size_t count) {
 }
 
 /* NULL: not available. The catalog is in the first range, so that one needs a leader. */
-static const Cairn__NamedSpans *ask_for_names(const struct cli_options *options,
+static const Cairn__NamedSpans *ask_for_names(struct cli_connection *connection,
                                               const Cairn__RangeReports *sorted,
                                               struct arena *arena) {
     struct question question = {METHOD_RANGE_NAMES, FIRST_THAT_CAN, NULL, CLI_ANSWER_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
     const void *names = NULL;
     if (sorted->n_reports > 0 && sorted->reports[0]->range &&
-        leader_of(sorted->reports, sorted->n_reports) != 0 && ask(options, &question, &reply) == 0)
+        leader_of(sorted->reports, sorted->n_reports) != 0 &&
+        ask(connection, &question, &reply) == 0)
         names = rpc_unpack(&cairn__named_spans__descriptor, buf_slice(&reply), arena);
     buf_deinit(&reply);
     return names;
 }
 
-static void print_reports(const struct cli_options *options, const Cairn__RangeReports *reports,
+static void print_reports(struct cli_connection *connection, const Cairn__RangeReports *reports,
                           struct arena *arena) {
     static const char *const header[] = {"range", "from", "to",   "leader",  "replicas",
                                          "nodes", "size", "load", "contents"};
     struct cli_table table;
-    struct buf out = BUF_INIT;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t i = 0; i < ARRAY_LEN(header); i++) {
-        cli_table_printf(&table, "%s", header[i]);
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
+    for (size_t i = 0; i < ARRAY_LEN(header); i++)
         table.right_aligned[i] = i == 0 || (i >= 3 && i + 1 < ARRAY_LEN(header));
-    }
     qsort(reports->reports, reports->n_reports, sizeof(reports->reports[0]), by_start);
-    const Cairn__NamedSpans *names = ask_for_names(options, reports, arena);
+    const Cairn__NamedSpans *names = ask_for_names(connection, reports, arena);
     const Cairn__RangeDescriptor *shown = NULL;
     for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
         if (shown && is_outdated_by(reports->reports[i]->range, shown)) continue;
@@ -316,23 +296,20 @@ static void print_reports(const struct cli_options *options, const Cairn__RangeR
                    leader_of(reports->reports + i, reports->n_reports - i), names);
         shown = reports->reports[i]->range;
     }
-    cli_table_render(&table, false, &out);
-    printf("%.*s", (int)out.len, (const char *)out.data);
-    buf_deinit(&out);
-    cli_table_deinit(&table);
+    cli_table_print(&table);
 }
 
-int cli_range_list(const struct cli_options *options) {
+int cli_range_list(struct cli_connection *connection) {
     struct buf reply = BUF_INIT;
     struct arena arena;
     arena_init(&arena, 0);
     struct question question = {METHOD_RANGE_LIST, ALL_NODES, NULL, CLI_ANSWER_TIMEOUT_NS};
-    int exit_status = ask(options, &question, &reply);
+    int exit_status = ask(connection, &question, &reply);
     const Cairn__RangeReports *reports =
         exit_status == 0 ? (Cairn__RangeReports *)rpc_unpack(&cairn__range_reports__descriptor,
                                                              buf_slice(&reply), &arena)
                          : NULL;
-    if (reports != NULL) print_reports(options, reports, &arena);
+    if (reports != NULL) print_reports(connection, reports, &arena);
     arena_deinit(&arena);
     buf_deinit(&reply);
     return exit_status;
@@ -370,7 +347,7 @@ static int check_keys(const char *const *keys) {
     return 0;
 }
 
-static int split_at(const struct cli_options *options, const char *text) {
+static int split_at(struct cli_connection *connection, const char *text) {
     struct buf key = BUF_INIT, reply = BUF_INIT;
     struct error error;
     if (cli_key_parse(text, &key, &error) != STATUS_OK) assert(false);
@@ -378,23 +355,23 @@ static int split_at(const struct cli_options *options, const char *text) {
     message.key = rpc_bytes(buf_slice(&key));
     message.pin = true;
     struct question question = {METHOD_RANGE_CUT, FIRST_THAT_CAN, &message.base, SPLIT_TIMEOUT_NS};
-    int exit_status = ask(options, &question, &reply);
+    int exit_status = ask(connection, &question, &reply);
     if (exit_status == 0) print_new_range(buf_slice(&reply), text);
     buf_deinit(&key);
     buf_deinit(&reply);
     return exit_status;
 }
 
-int cli_range_split(const struct cli_options *options) {
-    int exit_status = check_keys(options->list);
-    for (size_t i = 0; exit_status == 0 && options->list[i] != NULL; i++)
-        exit_status = split_at(options, options->list[i]);
+int cli_range_split(struct cli_connection *connection, const struct cli_range_options *options) {
+    int exit_status = check_keys(options->arguments);
+    for (size_t i = 0; exit_status == 0 && options->arguments[i] != NULL; i++)
+        exit_status = split_at(connection, options->arguments[i]);
     return exit_status;
 }
 
 /* ---- merge ---------------------------------------------------------------------------------- */
 
-int cli_range_merge(const struct cli_options *options) {
+int cli_range_merge(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long left, right;
     if (!cli_parse_number(options->arguments[0], ULONG_MAX, &left) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &right)) {
@@ -415,7 +392,7 @@ int cli_range_merge(const struct cli_options *options) {
     struct question question = {METHOD_RANGE_MERGE, FIRST_THAT_CAN, &message.base,
                                 SPLIT_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
-    int exit_status = ask(options, &question, &reply);
+    int exit_status = ask(connection, &question, &reply);
     if (exit_status == 0)
         printf("range %lu holds the keys of range %lu, which is gone\n", left, right);
     buf_deinit(&reply);
@@ -424,7 +401,7 @@ int cli_range_merge(const struct cli_options *options) {
 
 /* ---- transfer -------------------------------------------------------------------------------- */
 
-int cli_range_transfer(const struct cli_options *options) {
+int cli_range_transfer(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long range, node;
     if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &node)) {
@@ -438,7 +415,7 @@ int cli_range_transfer(const struct cli_options *options) {
     struct question question = {METHOD_RANGE_TRANSFER, FIRST_THAT_CAN, &message.base,
                                 CLI_ANSWER_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
-    int exit_status = ask(options, &question, &reply);
+    int exit_status = ask(connection, &question, &reply);
     if (exit_status == 0) printf("node %lu leads range %lu\n", node, range);
     buf_deinit(&reply);
     return exit_status;
@@ -446,7 +423,7 @@ int cli_range_transfer(const struct cli_options *options) {
 
 /* ---- move ------------------------------------------------------------------------------------ */
 
-int cli_range_move(const struct cli_options *options) {
+int cli_range_move(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long range, from, to;
     if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &from) ||
@@ -462,7 +439,7 @@ int cli_range_move(const struct cli_options *options) {
     struct question question = {METHOD_RANGE_MOVE, FIRST_THAT_CAN, &message.base,
                                 options->wait_s * NS_PER_S};
     struct buf reply = BUF_INIT;
-    int exit_status = ask(options, &question, &reply);
+    int exit_status = ask(connection, &question, &reply);
     if (exit_status == 0)
         printf("range %lu has a replica on node %lu, and none on node %lu\n", range, to, from);
     buf_deinit(&reply);

@@ -1,12 +1,11 @@
 /* cli_region.c - `cairn region list`, `evacuate` and `resume`; `cairn cluster settings` and
  * `set`. */
-#include "cli_region.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli_node.h"
-#include "cluster_settings.pb-c.h"
+#include "cli.h"
+#include "cli_membership.h"
+#include "cli_table.h"
 #include "level_service.h"
 #include "mem.h"
 
@@ -44,15 +43,16 @@ static struct region summarize_region(const Cairn__NodeSummaries *all, const cha
     return region;
 }
 
-static enum status find_region(struct talk *talk, const char *name, struct region *out) {
+static enum status find_region(struct cli_connection *connection, const char *name,
+                               struct region *out) {
     const Cairn__NodeSummaries *all = NULL;
     if (name == NULL || !locality_name_is_valid(name))
-        return error_set(&talk->error, STATUS_INVALID,
+        return error_set(&connection->error, STATUS_INVALID,
                          "expected the name of a region: see cairn region list");
-    TRY(fetch_nodes(talk, &all));
+    TRY(cli_fetch_members(connection, &all));
     *out = summarize_region(all, name);
     if (out->count > 0) return STATUS_OK;
-    return error_set(&talk->error, STATUS_NOT_FOUND,
+    return error_set(&connection->error, STATUS_NOT_FOUND,
                      "no node is in region %s: see cairn region list", name);
 }
 
@@ -80,7 +80,6 @@ static void add_region(struct cli_table *table, const char *name, const struct r
     cli_table_printf(table, "%" PRIu64 "%s", region->leaders,
                      region->leads_clock ? " and the timestamp oracle" : "");
     cli_table_printf(table, "%s", region_need(region, replicas_are_down));
-    table->rows++;
 }
 
 static void print_regions(const Cairn__NodeSummaries *all,
@@ -88,10 +87,7 @@ static void print_regions(const Cairn__NodeSummaries *all,
     static const char *const header[] = {"region",   "state", "nodes up",
                                          "replicas", "leads", "needed for quorum"};
     struct cli_table table;
-    struct buf out = BUF_INIT;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t i = 0; i < ARRAY_LEN(header); i++)
-        cli_table_printf(&table, "%s", header[i]);
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (size_t i = 0; i < all->n_nodes; i++) {
         if (all->nodes[i]->standing == NODE_REMOVED) continue;
         struct locality locality = locality_of(all->nodes[i]);
@@ -100,12 +96,9 @@ static void print_regions(const Cairn__NodeSummaries *all,
             add_region(&table, locality.region, &region, settings->home_region,
                        all->ranges_with_silent_replica > 0);
     }
-    cli_table_render(&table, false, &out);
-    printf("%.*s", (int)out.len, (const char *)out.data);
+    cli_table_print(&table);
     if (all->ranges_with_silent_replica > 0)
         puts("some replicas are down, so any other region may be needed for a quorum");
-    buf_deinit(&out);
-    cli_table_deinit(&table);
 }
 
 static void print_settings(const Cairn__NodeSummaries *all,
@@ -117,105 +110,87 @@ static void print_settings(const Cairn__NodeSummaries *all,
     buf_deinit(&text);
 }
 
-static int show(const struct cli_options *options,
+static int show(struct cli_connection *connection,
                 void (*print)(const Cairn__NodeSummaries *, const struct cluster_settings *)) {
-    struct talk talk;
     const Cairn__NodeSummaries *all = NULL;
     struct cluster_settings settings;
-    begin_talk(&talk, options);
-    enum status status = fetch_nodes(&talk, &all);
+    enum status status = cli_fetch_members(connection, &all);
     if (status == STATUS_OK)
-        status = cluster_settings_decode(rpc_slice(all->settings), &settings, &talk.error);
+        status = cluster_settings_decode(rpc_slice(all->settings), &settings, &connection->error);
     if (status == STATUS_OK) {
         print(all, &settings);
         if (all->may_be_old) puts("the system range does not answer, so this may be out of date");
     }
-    return end_talk(&talk, status);
+    return cli_report(connection, status);
 }
 
-int cli_region_list(const struct cli_options *options) { return show(options, print_regions); }
+int cli_region_list(struct cli_connection *connection) { return show(connection, print_regions); }
 
-int cli_cluster_settings(const struct cli_options *options) {
-    return show(options, print_settings);
+int cli_cluster_settings(struct cli_connection *connection) {
+    return show(connection, print_settings);
 }
 
 /* ---- evacuate, resume ----------------------------------------------------------------------- */
 
-static enum status set_region_state(struct talk *talk, const char *name, enum node_standing state) {
+static enum status set_region_state(struct cli_connection *connection,
+                                    const struct cli_region_options *options,
+                                    enum node_standing state) {
+    const char *name = options->region;
     struct region region = {0};
-    TRY(find_region(talk, name, &region));
+    TRY(find_region(connection, name, &region));
     size_t needed = state == NODE_LEAVING ? REPLICATION_FACTOR : 1;
     if (state != NODE_ACTIVE && region.usable_outside < needed)
         return error_set(
-            &talk->error, STATUS_INVALID,
+            &connection->error, STATUS_INVALID,
             "cannot evacuate %s: other regions have %zu active nodes, and need at least %zu", name,
             region.usable_outside, needed);
-    for (size_t i = 0; state == NODE_LEAVING && i < region.count; i++)
-        TRY(await_spare(talk, region.nodes[i]));
+    for (size_t i = 0; state == NODE_LEAVING && !options->force && i < region.count; i++)
+        TRY(cli_await_spare(connection, region.nodes[i]));
     for (size_t i = 0; i < region.count; i++)
-        TRY(tell_wish(talk, region.nodes[i], state));
+        TRY(cli_set_standing(connection, region.nodes[i], state));
     /* Twice: a transfer that was already under way may reach a node after its first check. */
     for (size_t i = 0; state != NODE_ACTIVE && i < 2 * region.count; i++)
-        TRY(await_wish(talk, region.nodes[i % region.count], state));
+        TRY(cli_await_standing(connection, region.nodes[i % region.count], state, options->wait_s));
     return STATUS_OK;
 }
 
-static int change_region(const struct cli_options *options, enum node_standing state,
+static int change_region(struct cli_connection *connection,
+                         const struct cli_region_options *options, enum node_standing state,
                          const char *outcome) {
-    struct talk talk;
-    begin_talk(&talk, options);
-    enum status status = set_region_state(&talk, options->arguments[0], state);
-    if (status == STATUS_OK) printf("region %s %s\n", options->arguments[0], outcome);
-    return end_talk(&talk, status);
+    enum status status = set_region_state(connection, options, state);
+    if (status == STATUS_OK) printf("region %s %s\n", options->region, outcome);
+    return cli_report(connection, status);
 }
 
-int cli_region_evacuate(const struct cli_options *options) {
+int cli_region_evacuate(struct cli_connection *connection,
+                        const struct cli_region_options *options) {
     if (options->remove)
-        return change_region(options, NODE_LEAVING, "is removed: its nodes stop by themselves");
+        return change_region(connection, options, NODE_LEAVING,
+                             "is removed: its nodes stop by themselves");
     return change_region(
-        options, NODE_DRAINING,
+        connection, options, NODE_DRAINING,
         "leads nothing; its replicas still vote. cairn region resume puts it back to work");
 }
 
-int cli_region_resume(const struct cli_options *options) {
-    return change_region(options, NODE_ACTIVE, "is active");
+int cli_region_resume(struct cli_connection *connection, const struct cli_region_options *options) {
+    return change_region(connection, options, NODE_ACTIVE, "is active");
 }
 
 /* ---- set ------------------------------------------------------------------------------------ */
 
-static enum status send_setting(struct talk *talk, const char *name, const char *value) {
-    Cairn__SettingChange change = CAIRN__SETTING_CHANGE__INIT;
-    struct buf payload = BUF_INIT;
-    struct slice reply;
-    change.name = arena_strdup(&talk->arena, name);
-    change.value = arena_strdup(&talk->arena, value);
-    rpc_pack(&payload, &change.base);
-    enum status status = ask_any(talk, METHOD_SET_SETTING, buf_slice(&payload), &reply);
-    buf_deinit(&payload);
-    if (status == STATUS_OK) printf("%s is set to %s\n", name, value);
-    return status;
-}
-
-int cli_change_setting(const struct cli_options *options, const char *name, const char *value) {
-    struct talk talk;
-    begin_talk(&talk, options);
-    return end_talk(&talk, send_setting(&talk, name, value));
-}
-
-static enum status check_and_send_setting(struct talk *talk, const char *name, const char *value) {
+static enum status check_and_send_setting(struct cli_connection *connection, const char *name,
+                                          const char *value) {
     struct cluster_settings settings = cluster_settings_default();
     struct region region;
     if (value == NULL)
-        return error_set(&talk->error, STATUS_INVALID,
+        return error_set(&connection->error, STATUS_INVALID,
                          "cluster set takes a name and a value: see cairn cluster set --help");
-    TRY(cluster_settings_set(&settings, name, value, &talk->error));
-    if (settings.home_region[0] != '\0') TRY(find_region(talk, value, &region));
-    return send_setting(talk, name, value);
+    TRY(cluster_settings_set(&settings, name, value, &connection->error));
+    if (settings.home_region[0] != '\0') TRY(find_region(connection, value, &region));
+    return cli_change_setting(connection, name, value);
 }
 
-int cli_cluster_set(const struct cli_options *options) {
-    struct talk talk;
-    begin_talk(&talk, options);
-    return end_talk(&talk,
-                    check_and_send_setting(&talk, options->arguments[0], options->arguments[1]));
+int cli_cluster_set(struct cli_connection *connection, const struct cli_setting_options *options) {
+    return cli_report(connection,
+                      check_and_send_setting(connection, options->name, options->value));
 }

@@ -1,7 +1,4 @@
-/* cli_status.c - asks any node for the members, then all members at once for their status.
- *
- * A node that does not run refuses the connection and costs no time; one that is silent costs
- * CLI_ANSWER_TIMEOUT_NS, however many there are. */
+/* cli_status.c - `cairn status`, and `cairn cluster status`, which adds the local processes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,29 +6,15 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli.h"
-#include "cli_ask.h"
-#include "cli_groups.h"
-#include "cluster.h"
-#include "env_uv.h"
+#include "cli_process.h"
+#include "cli_survey.h"
+#include "cli_table.h"
 #include "fault_tolerance.h"
 #include "mem.h"
-#include "node_pages.h"
 #include "node_status.pb-c.h"
 #include "node_warnings.h"
 
 /* ---- the table ------------------------------------------------------------------------------- */
-
-/* What the members said; those that are down said nothing. */
-struct seen {
-    struct env *env;
-    size_t storage_nodes, up, gateways, gateways_up;
-    struct arena arena;        /* of the answers and the groups */
-    const NodeStatus **status; /* in the order of the nodes */
-    struct cli_groups groups;
-    struct cli_ask *asks; /* in the order of the nodes; the census uses their connections */
-    const struct cli_nodes *cluster;
-    const struct census *census;
-};
 
 /* Ends the summary with the reason, if the group cannot commit writes. */
 static bool print_outage(const struct cli_group *group, size_t storage_nodes) {
@@ -51,7 +34,7 @@ static bool print_outage(const struct cli_group *group, size_t storage_nodes) {
 }
 
 /* Ends the summary with how many more nodes may fail. Returns whether every group can commit. */
-static bool print_margin(const struct seen *seen) {
+static bool print_margin(const struct cli_survey *seen) {
     for (size_t i = 0; i < seen->groups.count; i++) {
         const struct cli_group *group = &seen->groups.items[i];
         bool awaits_snapshot = group->voters == 0;
@@ -101,7 +84,7 @@ static bool is_among(const char *text, char *const *texts, size_t count) {
     return false;
 }
 
-static void print_warnings(const struct cli_nodes *cluster, struct seen *seen) {
+static void print_warnings(const struct cli_nodes *cluster, struct cli_survey *seen) {
     char **printed = NULL, **warnings;
     size_t printed_count = 0;
     for (size_t i = 0; i < cluster->count; i++) {
@@ -169,185 +152,65 @@ static void add_row(struct cli_table *table, const struct cli_node *node, const 
     cli_table_printf(table, "%.1f MiB", (double)status->log_bytes / (1024.0 * 1024.0));
 }
 
-static void print_table(const struct cli_nodes *cluster, const struct seen *seen) {
+static void print_table(const struct cli_nodes *cluster, const struct cli_survey *seen) {
     struct cli_table table;
-    struct buf out = BUF_INIT;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t c = 0; c < ARRAY_LEN(header); c++) {
-        cli_table_printf(&table, "%s", header[c]);
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
+    for (size_t c = 0; c < ARRAY_LEN(header); c++)
         table.right_aligned[c] = c == 0 || c >= 3;
-    }
     for (size_t i = 0; i < cluster->count; i++) {
         add_row(&table, &cluster->items[i], seen->status[i], &seen->groups.shares[i]);
     }
-    cli_table_render(&table, false, &out);
-    printf("%.*s", (int)out.len, (const char *)out.data);
-    buf_deinit(&out);
-    cli_table_deinit(&table);
+    cli_table_print(&table);
 }
 
-/* Another node may answer at the address of one that is lost. */
-static void ask_members(struct rpc_context *rpc, const struct cli_nodes *cluster,
-                        struct seen *seen) {
-    const NodeStatus **before = seen->status;
-    struct cli_ask *asks = seen->asks = ARENA_ARRAY(&seen->arena, struct cli_ask, cluster->count);
-    char host[MEMBER_ADDRESS_MAX];
-    uint16_t port;
-    struct error error;
-    seen->status = ARENA_ARRAY(&seen->arena, const NodeStatus *, cluster->count);
-    for (size_t i = 0; i < cluster->count; i++) {
-        if (cluster->items[i].is_silent || (before != NULL && before[i] == NULL)) continue;
-        if (address_parse(cluster->items[i].address, host, &port, &error) == STATUS_OK)
-            cli_ask_node(rpc, host, port, METHOD_NODE_STATUS, &asks[i]);
-    }
-    for (size_t i = 0; i < cluster->count; i++) {
-        if (asks[i].client == NULL || cli_ask_await(&asks[i], &error) != STATUS_OK) continue;
-        const NodeStatus *status = (const NodeStatus *)rpc_unpack(
-            &node_status__descriptor, buf_slice(&asks[i].reply), &seen->arena);
-        if (status == NULL || status->node_id != cluster->items[i].id) continue;
-        seen->status[i] = status;
-        cluster->items[i].gateway = status->gateway; /* others learn of it some seconds late */
-    }
+/* Returns whether every group can commit. */
+static bool print_survey(struct cli_survey *seen) {
+    printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", seen->cluster.cluster_id, seen->up,
+           seen->storage_nodes);
+    bool has_quorum = print_margin(seen);
+    if (seen->groups.count > 0) cli_groups_print_verdict(&seen->groups);
+    if (seen->gateways > 0) printf("%zu of %zu gateways up\n", seen->gateways_up, seen->gateways);
+    print_warnings(&seen->cluster, seen);
+    print_table(&seen->cluster, seen);
+    putchar('\n');
+    if (seen->groups.count > 0) cli_groups_print_table(&seen->groups);
+    return has_quorum;
 }
 
-static struct rpc_client *client_of(void *arg, uint64_t node_id) {
-    const struct seen *seen = arg;
-    for (size_t i = 0; i < seen->cluster->count; i++)
-        if (seen->status[i] != NULL && seen->status[i]->node_id == node_id)
-            return seen->asks[i].client;
-    return NULL;
-}
-
-static void on_census(void *arg, const struct census *census) {
-    struct seen *seen = arg;
-    seen->census = census;
-    env_stop(seen->env);
-}
-
-/* After ask_members, so that every node has checked its readiness. */
-static struct range_census *take_census(struct seen *seen) {
-    const struct cli_nodes *cluster = seen->cluster;
-    uint64_t *ids = ARENA_ARRAY(&seen->arena, uint64_t, cluster->count);
-    for (size_t i = 0; i < cluster->count; i++)
-        ids[i] = cluster->items[i].id;
-    struct range_census_options options = {.env = seen->env,
-                                           .client = client_of,
-                                           .client_arg = seen,
-                                           .timeout_ns = CLI_ANSWER_TIMEOUT_NS,
-                                           .done = on_census,
-                                           .arg = seen};
-    struct range_census *census = range_census_take(&options, ids, cluster->count);
-    while (seen->census == NULL)
-        env_run(seen->env);
-    return census;
-}
-
-static void count_nodes(const struct cli_nodes *cluster, struct seen *seen) {
-    for (size_t i = 0; i < cluster->count; i++) {
-        bool is_gateway = cluster->items[i].gateway, is_up = seen->status[i] != NULL;
-        seen->gateways += is_gateway;
-        seen->gateways_up += is_gateway && is_up;
-        seen->storage_nodes += !is_gateway;
-        seen->up += !is_gateway && is_up;
-    }
-}
-
-enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uint64_t *node_id,
-                           struct error *error) {
-    struct rpc_context rpc;
-    struct arena arena;
-    struct cli_ask ask;
-    struct metrics *metrics = metrics_new();
-    rpc_context_init(&rpc, env, metrics);
-    arena_init(&arena, 0);
-    cli_ask_node(&rpc, host, port, METHOD_NODE_STATUS, &ask);
-    enum status status = cli_ask_await(&ask, error);
-    if (status == STATUS_OK) {
-        const NodeStatus *node =
-            (const NodeStatus *)rpc_unpack(&node_status__descriptor, buf_slice(&ask.reply), &arena);
-        const char *trouble = node != NULL ? node_trouble(node, &arena) : "its answer is malformed";
-        if (trouble != NULL)
-            status = error_set(error, STATUS_UNAVAILABLE, "%s", trouble);
-        else if (node_id)
-            *node_id = node->node_id;
-    }
-    cli_asks_deinit(&ask, 1);
-    arena_deinit(&arena);
-    metrics_free(metrics);
-    return status;
-}
-
-static bool all_voters_count(const struct census *census) {
-    const struct census_range *group;
-    for (size_t i = 0; (group = census_group_at(census, i)) != NULL; i++)
-        if (!group->led || census_group_margin(census, group, 0).weak_voter != 0) return false;
-    return !census_misses_groups(census);
-}
-
-bool cli_groups_are_healthy(const struct cli_options *options, struct env *env) {
-    struct error error;
-    struct rpc_context rpc;
-    struct cli_nodes cluster = {0};
-    struct seen seen = {.env = env, .cluster = &cluster};
-    bool healthy = false;
-    struct metrics *metrics = metrics_new();
-    rpc_context_init(&rpc, env, metrics);
-    arena_init(&seen.arena, 0);
-    if (cli_find_nodes(&rpc, options, &seen.arena, &cluster, &error) == STATUS_OK) {
-        ask_members(&rpc, &cluster, &seen);
-        struct range_census *census = take_census(&seen);
-        healthy = all_voters_count(seen.census);
-        /* A quiesced leader does not know that a restarted node has yet to open its replica. */
-        seen.groups = cli_groups_gather(seen.status, cluster.count, &seen.arena);
-        for (size_t i = 0; i < seen.groups.count; i++)
-            healthy = healthy && seen.groups.items[i].voters_up == seen.groups.items[i].voters;
-        range_census_free(census);
-        cli_asks_deinit(seen.asks, cluster.count);
-    }
-    arena_deinit(&seen.arena);
-    metrics_free(metrics);
-    return healthy;
-}
-
-int cli_status(const struct cli_options *options) {
-    struct log log;
-    struct error error = {.message = ""};
-    struct rpc_context rpc;
-    struct cli_nodes cluster = {0};
-    struct seen seen = {.cluster = &cluster};
+int cli_status(struct cli_connection *connection) {
+    struct cli_survey seen;
     bool has_quorum = false;
-    log_init_null(&log);
-    arena_init(&seen.arena, 0);
-    struct env *env = seen.env = env_uv_new(&log);
-    struct metrics *metrics = metrics_new();
-    rpc_context_init(&rpc, env, metrics);
-    enum status status = cli_find_nodes(&rpc, options, &seen.arena, &cluster, &error);
-    if (status != STATUS_OK) {
-        fprintf(stderr, "cairn: %s\n", error.message);
-    } else if (cluster.cluster_id == 0) {
+    enum status status = cli_survey_take(connection, &seen);
+    if (status == STATUS_OK && seen.cluster.cluster_id == 0)
         printf("the cluster is not formed yet: nodes wait for each other\n");
-    } else {
-        /* The first answers wait for readiness probes, so only the second are of one moment. */
-        ask_members(&rpc, &cluster, &seen);
-        cli_asks_deinit(seen.asks, cluster.count);
-        ask_members(&rpc, &cluster, &seen);
-        seen.groups = cli_groups_gather(seen.status, cluster.count, &seen.arena);
-        count_nodes(&cluster, &seen);
-        struct range_census *census = take_census(&seen);
-        printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", cluster.cluster_id, seen.up,
-               seen.storage_nodes);
-        has_quorum = print_margin(&seen);
-        if (seen.groups.count > 0) cli_groups_print_verdict(&seen.groups);
-        if (seen.gateways > 0) printf("%zu of %zu gateways up\n", seen.gateways_up, seen.gateways);
-        print_warnings(&cluster, &seen);
-        print_table(&cluster, &seen);
-        putchar('\n');
-        if (seen.groups.count > 0) cli_groups_print_table(&seen.groups);
-        range_census_free(census);
-        cli_asks_deinit(seen.asks, cluster.count);
+    else if (status == STATUS_OK)
+        has_quorum = print_survey(&seen);
+    cli_survey_deinit(&seen);
+    return cli_report(connection, status) == 0 && has_quorum ? 0 : 1;
+}
+
+int cli_cluster_status(struct cli_connection *connection) {
+    const struct cli_dir *dir = &connection->target.dir;
+    unsigned up = 0, down = 0;
+    for (unsigned node = 1; node <= dir->nodes; node++) {
+        pid_t pid = cli_process_pid(dir, node);
+        if (pid > 0) {
+            up++;
+            printf("node %u runs, pid %ld, port %u%s\n", cli_process_id(dir, node), (long)pid,
+                   dir->port + node - 1, cli_process_is_gateway(dir, node) ? ", as a gateway" : "");
+        } else if (cli_process_runs(dir, node)) {
+            up++;
+            printf("node %u runs, but cairn cannot stop or restart it from here\n",
+                   cli_process_id(dir, node));
+        } else if (cli_process_is_removed(dir, node)) {
+            printf("node %u was removed from the cluster\n", cli_process_id(dir, node));
+        } else {
+            down++;
+            bool is_unknown = cli_process_state(dir, node) == CLI_PROCESS_UNKNOWN;
+            printf("node %u %s\n", cli_process_id(dir, node),
+                   is_unknown ? "may be running; this user cannot tell" : "does not run");
+        }
     }
-    arena_deinit(&seen.arena);
-    metrics_free(metrics);
-    env_uv_free(env);
-    return has_quorum ? 0 : 1;
+    if (up == 0) return 1;
+    return cli_status(connection) == 0 && down == 0 ? 0 : 1;
 }

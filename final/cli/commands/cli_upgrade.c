@@ -5,11 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli_ask.h"
-#include "cli_defaults.h"
+#include "cli.h"
 #include "cli_progress.h"
-#include "cli_target.h"
-#include "env_uv.h"
+#include "cli_table.h"
 #include "level_service.h"
 #include "mem.h"
 #include "node_service.h"
@@ -24,63 +22,41 @@ struct upgrade_node {
 };
 
 struct upgrade {
-    const struct cli_options *options;
-    struct rpc_context rpc;
-    struct arena arena;
+    struct cli_connection *connection; /* its arena holds the nodes */
+    struct error *error;               /* the connection's */
+    unsigned wait_s;
     struct upgrade_node *nodes; /* registered and not removed */
     size_t node_count;
     bool has_quorum;
-    struct error error;
-};
-
-struct node_reply {
-    struct slice payload;     /* in the arena */
-    struct rpc_identity peer; /* zero if no connection was made */
 };
 
 /* ---- calls ---------------------------------------------------------------------------------- */
 
-/* `request` may be NULL. */
-static enum status call_port(struct upgrade *upgrade, const char *host, uint16_t port,
-                             uint32_t method, const ProtobufCMessage *request,
-                             struct node_reply *reply) {
-    struct buf payload = BUF_INIT;
-    struct cli_ask ask;
-    if (request) rpc_pack(&payload, request);
-    cli_tell_node(&upgrade->rpc, host, port, method, buf_slice(&payload), CALL_TIMEOUT_NS, &ask);
-    enum status status = cli_ask_await(&ask, &upgrade->error);
-    *reply =
-        (struct node_reply){.payload = arena_dup_slice(&upgrade->arena, buf_slice(&ask.reply))};
-    if (rpc_client_connected(ask.client)) reply->peer = *rpc_client_peer(ask.client);
-    cli_asks_deinit(&ask, 1);
-    buf_deinit(&payload);
-    return status;
-}
-
+/* `message` may be NULL. */
 static enum status call_node(struct upgrade *upgrade, const struct upgrade_node *node,
-                             uint32_t method, const ProtobufCMessage *request,
-                             struct node_reply *reply) {
-    char host[MEMBER_ADDRESS_MAX];
-    uint16_t port;
-    TRY(address_parse(node->address, host, &port, &upgrade->error));
-    return call_port(upgrade, host, port, method, request, reply);
+                             uint32_t method, const ProtobufCMessage *message,
+                             struct cli_reply *reply) {
+    struct cli_request request = {
+        .method = method, .timeout_ns = CALL_TIMEOUT_NS, .message = message};
+    struct cli_endpoint endpoint;
+    TRY(address_parse(node->address, endpoint.host, &endpoint.port, upgrade->error));
+    return cli_call(upgrade->connection, &endpoint, &request, reply);
 }
 
 /* Asks only the node that the flags name: a neighbouring port may belong to another cluster, and an
  * upgrade cannot be undone. From then on the handshake refuses nodes of other clusters. */
 static enum status fetch_members(struct upgrade *upgrade) {
-    struct cli_endpoint named;
-    struct node_reply reply;
-    TRY(cli_target_choose(upgrade->options, &named, &upgrade->error));
-    enum status status = call_port(upgrade, named.host, named.port, METHOD_NODE_LIST, NULL, &reply);
+    struct cli_request request = {.method = METHOD_NODE_LIST,
+                                  .timeout_ns = CALL_TIMEOUT_NS,
+                                  .reply_type = &cairn__node_summaries__descriptor};
+    struct cli_reply reply;
+    enum status status = cli_call_named(upgrade->connection, &request, &reply);
     if (status == STATUS_UNSUPPORTED)
-        return error_set(&upgrade->error, status, "the node is not in a cluster yet");
+        return error_set(upgrade->error, status, "the node is not in a cluster yet");
     TRY(status);
-    const Cairn__NodeSummaries *all = (Cairn__NodeSummaries *)rpc_unpack(
-        &cairn__node_summaries__descriptor, reply.payload, &upgrade->arena);
-    if (!all) return error_set(&upgrade->error, STATUS_INVALID, "malformed list of nodes");
-    upgrade->rpc.self.cluster_id = reply.peer.cluster_id;
-    upgrade->nodes = ARENA_ARRAY(&upgrade->arena, struct upgrade_node, all->n_nodes);
+    const Cairn__NodeSummaries *all = reply.message;
+    if (!all) return error_set(upgrade->error, STATUS_INVALID, "malformed list of nodes");
+    upgrade->nodes = ARENA_ARRAY(&upgrade->connection->arena, struct upgrade_node, all->n_nodes);
     for (size_t i = 0; i < all->n_nodes; i++)
         if (all->nodes[i]->standing != NODE_REMOVED)
             upgrade->nodes[upgrade->node_count++] = (struct upgrade_node){
@@ -92,7 +68,7 @@ static enum status fetch_members(struct upgrade *upgrade) {
 /* Updates node->levels. With a `prepare` request the node raises its format first. */
 static enum status fetch_levels(struct upgrade *upgrade, struct upgrade_node *node,
                                 const ProtobufCMessage *prepare) {
-    struct node_reply reply = {0};
+    struct cli_reply reply = {0};
     enum status status = call_node(
         upgrade, node, prepare ? METHOD_LEVEL_PREPARE : METHOD_LEVEL_STATUS, prepare, &reply);
     if (status == STATUS_UNSUPPORTED && !prepare && reply.peer.node_id == node->id &&
@@ -100,12 +76,12 @@ static enum status fetch_levels(struct upgrade *upgrade, struct upgrade_node *no
         cairn__level_status__init(&node->levels); /* that release lacks the method */
         return STATUS_OK;
     }
-    if (status != STATUS_OK) return error_prefix(&upgrade->error, "node %" PRIu64, node->id);
+    if (status != STATUS_OK) return error_prefix(upgrade->error, "node %" PRIu64, node->id);
     const Cairn__LevelStatus *levels = (Cairn__LevelStatus *)rpc_unpack(
-        &cairn__level_status__descriptor, reply.payload, &upgrade->arena);
+        &cairn__level_status__descriptor, reply.payload, &upgrade->connection->arena);
     if (!levels || levels->node_id != node->id ||
-        levels->cluster_id != upgrade->rpc.self.cluster_id)
-        return error_set(&upgrade->error, STATUS_INVALID,
+        levels->cluster_id != upgrade->connection->rpc.self.cluster_id)
+        return error_set(upgrade->error, STATUS_INVALID,
                          "node %" PRIu64 ": another node answers at %s", node->id, node->address);
     node->levels = *levels;
     return STATUS_OK;
@@ -113,7 +89,7 @@ static enum status fetch_levels(struct upgrade *upgrade, struct upgrade_node *no
 
 static enum status require_quorum(struct upgrade *upgrade) {
     if (upgrade->has_quorum) return STATUS_OK;
-    return error_set(&upgrade->error, STATUS_UNAVAILABLE,
+    return error_set(upgrade->error, STATUS_UNAVAILABLE,
                      "the system range does not answer; is a majority of its nodes up?");
 }
 
@@ -122,15 +98,12 @@ static enum status require_quorum(struct upgrade *upgrade) {
 static enum status show_levels(struct upgrade *upgrade) {
     static const char *const header[] = {"node", "address", "supported", "format", "active"};
     struct cli_table table;
-    struct buf out = BUF_INIT;
     enum status status = STATUS_OK;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t i = 0; i < ARRAY_LEN(header); i++) {
-        cli_table_printf(&table, "%s", header[i]);
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
+    for (size_t i = 0; i < ARRAY_LEN(header); i++)
         table.right_aligned[i] = i != 1;
-    }
-    for (; table.rows < upgrade->node_count; table.rows++) {
-        struct upgrade_node *node = &upgrade->nodes[table.rows];
+    for (size_t k = 0; k < upgrade->node_count; k++) {
+        struct upgrade_node *node = &upgrade->nodes[k];
         bool answered = fetch_levels(upgrade, node, NULL) == STATUS_OK;
         const uint32_t levels[] = {node->levels.supported, node->levels.format,
                                    node->levels.active};
@@ -144,11 +117,8 @@ static enum status show_levels(struct upgrade *upgrade) {
         }
         if (!answered) status = STATUS_UNAVAILABLE;
     }
-    cli_table_render(&table, false, &out);
-    fwrite(out.data, 1, out.len, stdout);
-    buf_deinit(&out);
-    cli_table_deinit(&table);
-    if (status != STATUS_OK) return error_set(&upgrade->error, status, "not every node answers");
+    cli_table_print(&table);
+    if (status != STATUS_OK) return error_set(upgrade->error, status, "not every node answers");
     return require_quorum(upgrade);
 }
 
@@ -160,13 +130,13 @@ static enum status check_nodes(struct upgrade *upgrade, uint32_t *lowest_active)
     for (size_t i = 0; i < upgrade->node_count; i++) {
         struct upgrade_node *node = &upgrade->nodes[i];
         if (fetch_levels(upgrade, node, NULL) != STATUS_OK) {
-            struct error cause = upgrade->error;
-            return error_set(&upgrade->error, cause.status,
+            struct error cause = *upgrade->error;
+            return error_set(upgrade->error, cause.status,
                              "%s; start it, or run \"cairn node remove %" PRIu64 "\"",
                              cause.message, node->id);
         }
         if (node->levels.supported < FEATURE_LEVEL_MAX)
-            return error_set(&upgrade->error, STATUS_UNSUPPORTED,
+            return error_set(upgrade->error, STATUS_UNSUPPORTED,
                              "node %" PRIu64 " supports only feature level %" PRIu32
                              "; restart it with this release, without --max-feature-level",
                              node->id, node->levels.supported);
@@ -178,26 +148,26 @@ static enum status check_nodes(struct upgrade *upgrade, uint32_t *lowest_active)
 /* Polls until `level`, a field of node->levels, has reached the target. */
 static enum status await_level(struct upgrade *upgrade, struct upgrade_node *node,
                                const ProtobufCMessage *prepare, const uint32_t *level) {
-    struct env *env = upgrade->rpc.env;
-    uint64_t deadline_ns = env_deadline_ns(env, upgrade->options->wait_s * NS_PER_S);
+    struct env *env = upgrade->connection->env;
+    uint64_t deadline_ns = env_deadline_ns(env, upgrade->wait_s * NS_PER_S);
     do {
         enum status status = fetch_levels(upgrade, node, prepare);
         if (status != STATUS_OK && status != STATUS_BUSY) return status;
         if (*level >= FEATURE_LEVEL_MAX) return STATUS_OK;
         cli_pause(env, POLL_INTERVAL_NS);
     } while (env_now_ns(env) < deadline_ns);
-    return error_set(&upgrade->error, STATUS_DEADLINE,
+    return error_set(upgrade->error, STATUS_DEADLINE,
                      "node %" PRIu64 " has not recorded the level within %u s", node->id,
-                     upgrade->options->wait_s);
+                     upgrade->wait_s);
 }
 
 static enum status activate_level(struct upgrade *upgrade) {
     Cairn__LevelPrepare prepare = CAIRN__LEVEL_PREPARE__INIT;
     Cairn__NodeSetLevel commit = CAIRN__NODE_SET_LEVEL__INIT;
-    struct node_reply reply;
-    prepare.cluster_id = upgrade->rpc.self.cluster_id;
+    struct cli_reply reply;
+    prepare.cluster_id = upgrade->connection->rpc.self.cluster_id;
     prepare.feature_level = commit.feature_level = FEATURE_LEVEL_MAX;
-    commit.prepared = ARENA_ARRAY(&upgrade->arena, uint64_t, upgrade->node_count);
+    commit.prepared = ARENA_ARRAY(&upgrade->connection->arena, uint64_t, upgrade->node_count);
     for (size_t i = 0; i < upgrade->node_count; i++) {
         struct upgrade_node *node = &upgrade->nodes[i];
         prepare.node_id = node->id;
@@ -216,40 +186,25 @@ static enum status activate_level(struct upgrade *upgrade) {
 static enum status upgrade_cluster(struct upgrade *upgrade) {
     uint32_t active = UINT32_MAX;
     if (check_nodes(upgrade, &active) != STATUS_OK)
-        return error_prefix(&upgrade->error, "nothing was changed");
+        return error_prefix(upgrade->error, "nothing was changed");
     if (active >= FEATURE_LEVEL_MAX) {
         printf("the cluster is already at feature level %" PRIu32 "\n", active);
         return STATUS_OK;
     }
-    cli_progress_begin(upgrade->rpc.env, "waiting for the nodes to record the level", NULL, NULL);
+    cli_progress_begin(upgrade->connection->env, "waiting for the nodes to record the level", NULL,
+                       NULL);
     enum status status = activate_level(upgrade);
     cli_progress_end();
     if (status != STATUS_OK)
-        return error_prefix(&upgrade->error, "the upgrade is incomplete, run it again");
+        return error_prefix(upgrade->error, "the upgrade is incomplete, run it again");
     printf("the cluster is at feature level %d\n", FEATURE_LEVEL_MAX);
     return STATUS_OK;
 }
 
-static int run_with_members(const struct cli_options *options,
-                            enum status (*command)(struct upgrade *upgrade)) {
-    struct upgrade upgrade = {.options = options};
-    struct metrics *metrics = metrics_new();
-    struct log log;
-    log_init_null(&log);
-    rpc_context_init(&upgrade.rpc, env_uv_new(&log), metrics);
-    arena_init(&upgrade.arena, 0);
+int cli_cluster_level(struct cli_connection *connection) {
+    struct upgrade upgrade = {.connection = connection, .error = &connection->error};
     enum status status = fetch_members(&upgrade);
-    if (status == STATUS_OK) status = command(&upgrade);
-    fflush(stdout);
-    if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", upgrade.error.message);
-    arena_deinit(&upgrade.arena);
-    metrics_free(metrics);
-    env_uv_free(upgrade.rpc.env);
-    return status == STATUS_OK ? 0 : 1;
-}
-
-int cli_cluster_level(const struct cli_options *options) {
-    return run_with_members(options, show_levels);
+    return cli_report(connection, status == STATUS_OK ? show_levels(&upgrade) : status);
 }
 
 /* With a mistyped --dir, the default port would lead to some other cluster. */
@@ -260,10 +215,14 @@ static bool is_wrong_dir(const char *dir) {
     return wrong;
 }
 
-int cli_cluster_upgrade(const struct cli_options *options) {
-    if (is_wrong_dir(options->dir)) {
-        fprintf(stderr, "cairn: nothing was changed: %s holds no local cluster\n", options->dir);
+int cli_cluster_upgrade(struct cli_connection *connection, const struct cli_wait_options *options) {
+    struct upgrade upgrade = {
+        .connection = connection, .error = &connection->error, .wait_s = options->wait_s};
+    const char *dir = connection->target.dir.path;
+    if (is_wrong_dir(dir)) {
+        fprintf(stderr, "cairn: nothing was changed: %s holds no local cluster\n", dir);
         return 1;
     }
-    return run_with_members(options, upgrade_cluster);
+    enum status status = fetch_members(&upgrade);
+    return cli_report(connection, status == STATUS_OK ? upgrade_cluster(&upgrade) : status);
 }

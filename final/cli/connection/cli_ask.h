@@ -3,7 +3,6 @@
 #ifndef CAIRN_CLI_ASK_H
 #define CAIRN_CLI_ASK_H
 
-#include "cli.h"
 #include "rpc_client.h"
 
 /* A node may take 1.5 s to find out whether it is ready. */
@@ -30,6 +29,9 @@ enum status cli_ask_await(struct cli_ask *ask, struct error *error) MUST_CHECK;
 /* Ends the calls that are still under way. */
 void cli_asks_deinit(struct cli_ask *asks, size_t count);
 
+/* Whether anything accepts a TCP connection there. */
+bool cli_port_accepts(struct env *env, const char *host, uint16_t port);
+
 struct cli_node {
     uint64_t id;
     const char *address;
@@ -42,12 +44,5 @@ struct cli_nodes {
     struct cli_node *items; /* ascending by id */
     size_t count;
 };
-
-/* Asks the nodes that the flags name for all nodes of their cluster; the first that knows will do.
- * From then on `rpc` refuses other clusters, which may have taken the port of a stopped node.
- * The result lies in the arena. UNAVAILABLE: nobody answers. */
-enum status cli_find_nodes(struct rpc_context *rpc, const struct cli_options *options,
-                           struct arena *arena, struct cli_nodes *out,
-                           struct error *error) MUST_CHECK;
 
 #endif

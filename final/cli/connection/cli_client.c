@@ -3,27 +3,25 @@
 
 #include <stdio.h>
 
-#include "cli_endpoints.h"
-#include "cli_security.h"
-#include "cli_target.h"
 #include "client_internal.h"
 
 enum { TIMEOUT_MS = 5000 };
 
-static const char *check_port(const void *options, uint16_t port) {
-    static struct error error;
-    return cli_target_check(options, port, &error) == STATUS_OK ? NULL : error.message;
+static bool use_credentials(struct cairn *client, const struct cli_credentials *credentials) {
+    const struct tls_files *files = &credentials->files;
+    const struct sql_client_login *login = &credentials->login;
+    if (files->ca == NULL) return true;
+    enum cairn_status status = cairn_use_tls(client, files->ca, files->certificate, files->key);
+    if (status == CAIRN_OK && login->password != NULL)
+        status = cairn_use_password(client, login->user, login->password);
+    if (status != CAIRN_OK) (void)fprintf(stderr, "cairn: %s\n", cairn_error(client));
+    return status == CAIRN_OK;
 }
 
-struct cairn *cli_client_open(const struct cli_options *options) {
+struct cairn *cli_client_open(const struct cli_credentials *credentials,
+                              const struct cli_endpoint *nodes, size_t count) {
     struct buf list = BUF_INIT;
-    struct cli_endpoints nodes;
-    bool checks_later = cli_target_checks_each_connection(options);
-    struct cli_options unchecked = *options;
-    if (checks_later) unchecked.reach = CLI_REACH_ALL;
-    if (!cli_endpoints_parse(&unchecked, &nodes)) return NULL;
-    for (size_t i = 0; i < nodes.count; i++) {
-        const struct cli_endpoint *node = &nodes.items[i];
+    for (const struct cli_endpoint *node = nodes; node < nodes + count; node++) {
         buf_printf(&list, strchr(node->host, ':') ? "[%s]:%u," : "%s:%u,", node->host, node->port);
     }
     list.data[list.len - 1] = '\0';
@@ -34,25 +32,17 @@ struct cairn *cli_client_open(const struct cli_options *options) {
         (void)fputs("cairn: --host and --port do not form an address\n", stderr);
         return NULL;
     }
-    for (size_t i = 0; checks_later && i < client->endpoint_count; i++) {
-        client->endpoints[i].check_port = check_port;
-        client->endpoints[i].check_arg = options;
-    }
-    if (cli_security_apply(client)) return client;
+    if (use_credentials(client, credentials)) return client;
     cairn_close(client);
     return NULL;
 }
 
-uint64_t cli_client_ask_cluster_id(const struct cli_options *options, unsigned port) {
+uint64_t cli_client_ask_cluster_id(const struct cli_credentials *credentials,
+                                   const struct cli_endpoint *node) {
     static const struct client_method method = {"/etcdserverpb.Maintenance/Status",
                                                 &etcdserverpb__status_response__descriptor, true};
     Etcdserverpb__StatusRequest request = ETCDSERVERPB__STATUS_REQUEST__INIT;
-    struct cli_options node = *options;
-    node.port = (uint16_t)port;
-    node.known_nodes = 1;
-    node.reach = CLI_REACH_ALL;
-    node.borrows_port = false;
-    struct cairn *client = cli_client_open(&node);
+    struct cairn *client = cli_client_open(credentials, node, 1);
     if (client == NULL) return 0;
     enum cairn_status status;
     const Etcdserverpb__StatusResponse *response =

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "cli_target.h"
+#include "cluster.h"
 #include "flag_value.h"
 
 bool cli_is_host_list(const char *host) {
@@ -30,29 +30,24 @@ bool cli_endpoints_are_valid(const char *list) {
            (cli_is_host_list(list) || !cli_is_host_list(nodes.items[0].host));
 }
 
-void cli_endpoints_candidates(const struct cli_options *options, struct cli_endpoints *out) {
-    if (cli_is_host_list(options->host)) {
-        bool is_valid = parse_list(options->host, options->port, out);
+struct cli_endpoint cli_endpoint_of(const char *host, unsigned port) {
+    struct cli_endpoint node = {.port = (uint16_t)port};
+    (void)snprintf(node.host, sizeof node.host, "%s", host);
+    return node;
+}
+
+bool cli_endpoint_parse(const char *address, struct cli_endpoint *out) {
+    return address_parse(address, out->host, &out->port, NULL) == STATUS_OK;
+}
+
+void cli_endpoints_expand(const char *host, uint16_t port, unsigned count,
+                          struct cli_endpoints *out) {
+    if (cli_is_host_list(host)) {
+        bool is_valid = parse_list(host, port, out);
         assert(is_valid);
         return;
     }
     out->count = 0;
-    for (unsigned k = 0; k < options->nodes && k < CLI_NODES_MAX && options->port + k <= UINT16_MAX;
-         k++) {
-        struct cli_endpoint *node = &out->items[out->count++];
-        (void)snprintf(node->host, sizeof node->host, "%s", options->host);
-        node->port = (uint16_t)(options->port + k);
-    }
-}
-
-bool cli_endpoints_parse(const struct cli_options *options, struct cli_endpoints *out) {
-    cli_endpoints_candidates(options, out);
-    if (cli_is_host_list(options->host)) return true;
-    size_t count = 0;
-    for (size_t i = 0; i < out->count && i < options->known_nodes; i++)
-        if (cli_target_check(options, out->items[i].port, NULL) == STATUS_OK)
-            out->items[count++] = out->items[i];
-    out->count = count;
-    if (count == 0) fputs("cairn: no node of the cluster is running\n", stderr);
-    return count > 0;
+    for (unsigned k = 0; k < count && k < CLI_NODES_MAX && port + k <= UINT16_MAX; k++)
+        out->items[out->count++] = cli_endpoint_of(host, port + k);
 }

@@ -4,7 +4,7 @@
 #ifndef CAIRN_CLI_ENDPOINTS_H
 #define CAIRN_CLI_ENDPOINTS_H
 
-#include "cli.h"
+#include "cli_defaults.h"
 #include "rpc.h"
 
 struct cli_endpoint {
@@ -20,9 +20,11 @@ struct cli_endpoints {
 /* Whether --host names exactly the nodes to use. HOST:PORT is a list of one. */
 bool cli_is_host_list(const char *host);
 bool cli_endpoints_are_valid(const char *list);
-/* The nodes that a command may try, each after cli_target_check. */
-void cli_endpoints_candidates(const struct cli_options *options, struct cli_endpoints *out);
-/* Those that are known to form one cluster. False after a line on stderr: there is none. */
-bool cli_endpoints_parse(const struct cli_options *options, struct cli_endpoints *out) MUST_CHECK;
+/* The items of a valid list, or else `count` ports of that host. */
+void cli_endpoints_expand(const char *host, uint16_t port, unsigned count,
+                          struct cli_endpoints *out);
+struct cli_endpoint cli_endpoint_of(const char *host, unsigned port);
+/* Of a member's address, HOST:PORT. False if it is malformed. */
+bool cli_endpoint_parse(const char *address, struct cli_endpoint *out);
 
 #endif

@@ -1,27 +1,32 @@
-/* cli_security.h - TLS and credentials for every command of `cairn`.
- *
- * cli_security_open makes TLS the default of the process. A command that connects with rpc_client,
- * sql_client or grpc_channel needs nothing more. Failures are reported on standard error. */
+/* cli_security.h - the certificates and the password of a command. Failures are reported on
+ * standard error. */
 #ifndef CAIRN_CLI_SECURITY_H
 #define CAIRN_CLI_SECURITY_H
 
-#include "cairn.h"
-#include "cli_commands.h"
+#include "certificate.h"
+#include "cli_target.h"
+#include "credentials.h"
+#include "sql_client.h"
+#include "tls_stream.h"
 
-/* Whether the command talks to the nodes that --host and --port name. */
-bool cli_command_connects(const struct cli_command *command);
-/* Sets options->certs to the directory that the command uses, or to NULL for plaintext. */
-bool cli_security_open(const struct cli_command *command, struct cli_options *options);
-/* The command has failed. If it made the local cluster secure, and no node runs, reverts that. */
-void cli_security_undo(const struct cli_options *options);
-void cli_security_close(void);
-/* Gives the same credentials to a client of libcairn. */
-bool cli_security_apply(struct cairn *client);
+/* Sets *out to the directory of certificates that the command uses, or to NULL for plaintext.
+ * `given` is --certs, or NULL. */
+bool cli_find_certs(const struct cli_target *target, enum cli_scope scope, const char *given,
+                    const char **out);
 
-/* cli_cert.c. Makes `dir` the certificate directory of a local cluster: a link to --certs if that
- * is given, otherwise a directory with whatever certificates are still missing. */
-bool cli_cert_prepare_cluster(const struct cli_options *options, const char *dir);
-/* Prints a psql command that connects to the local cluster as the administrator. */
-void cli_cert_print_psql(const struct cli_options *options);
+struct cli_credentials {
+    const char *certs; /* NULL: plaintext */
+    struct sql_client_login login;
+    struct tls_files files;
+    /* The rest is private. */
+    struct certificate_paths paths;
+    struct tls_endpoint endpoint;
+    char typed_password[CREDENTIALS_PASSWORD_MAX + 1];
+};
+
+/* Makes them the default of the process, and may ask for a password. `certs` and `user` may be
+ * NULL. The struct must not move, and is to be freed after a failure too. */
+bool cli_credentials_init(struct cli_credentials *credentials, const char *certs, const char *user);
+void cli_credentials_deinit(struct cli_credentials *credentials);
 
 #endif

@@ -1,35 +1,63 @@
-/* cli_target.h - which nodes a command may use.
+/* cli_target.h - the cluster that a command line names. It is parsed once, and never changes.
  *
- * A command tries the candidates of cli_endpoints.h. Several clusters may share a machine,
- * so it checks each port first, by the rule in options->reach. */
+ * Several clusters may share a machine, so a port is only a candidate until it has been admitted
+ * (cli_admission.h). */
 #ifndef CAIRN_CLI_TARGET_H
 #define CAIRN_CLI_TARGET_H
 
-#include "cli_ask.h"
 #include "cli_endpoints.h"
+#include "cli_records.h"
 
-/* For a command without --dir, before its first connection: unless a node of the default directory
- * is seen to run, that directory supplies only the port. */
-void cli_target_borrow_port(struct cli_options *options);
-/* Whether a port must be checked again for each connection, since its node may have changed. */
-bool cli_target_checks_each_connection(const struct cli_options *options);
-/* OK: the node at this port belongs to the cluster that was named. Otherwise UNAVAILABLE, with the
- * reason in `error`, which may be NULL. It may ask that node, and so take a few seconds. */
-enum status cli_target_check(const struct cli_options *options, unsigned port,
-                             struct error *error) MUST_CHECK;
-/* UNAVAILABLE if --dir selects the cluster, and none of its nodes is running. */
-enum status cli_target_check_any(const struct cli_options *options, struct error *error) MUST_CHECK;
-/* For a command that uses one node: the first of a list that answers, or else the one named. */
-enum status cli_target_choose(const struct cli_options *options, struct cli_endpoint *out,
-                              struct error *error) MUST_CHECK;
-/* The process has reached this cluster, so its other nodes are known by its ID from now on. */
-void cli_target_remember(uint64_t cluster_id);
-/* The same after a SQL connection to this port, which does not tell the ID. */
-void cli_target_identify(const struct cli_options *options, unsigned port);
-/* Marks the one of `nodes` that has this port. `node` has listed them, at `asked_port`. */
-void cli_target_mark_silent(const struct cli_options *options, unsigned port,
-                            const NodeStatus *node, unsigned asked_port, struct cli_nodes *nodes);
-/* False, after a line on stderr, unless the cluster has the database that --data names. */
-bool cli_target_has_database(const struct cli_options *options);
+/* What a command works on. */
+enum cli_scope {
+    CLI_NODE,         /* the one that --host and --port name */
+    CLI_ANY_OF_NODES, /* likewise, and it fails over while it runs */
+    CLI_NEW_NODES,    /* those that it starts in --dir */
+    CLI_LOCAL_NODES,  /* those that are there */
+    CLI_LOCAL_FILES,  /* their process IDs and logs, without credentials */
+    CLI_CERTIFICATES,
+    CLI_NO_CLUSTER /* other files, or temporary nodes of its own */
+};
+/* Whether such a command talks to the nodes that --host and --port name. */
+bool cli_scope_connects(enum cli_scope scope);
+
+/* NULL or 0: not given. */
+struct cli_target_flags {
+    const char *host, *dir;
+    uint16_t port;
+    unsigned nodes;
+};
+
+/* Which of its ports a command may use. */
+enum cli_reach {
+    CLI_REACH_ALL,          /* --nodes or a list of hosts says that they form one cluster */
+    CLI_REACH_DIR,          /* those of the nodes that run in --dir */
+    CLI_REACH_SAME_CLUSTER, /* the first, and those that are known to share its cluster */
+    /* No flag names a cluster, and no node of the default directory is seen to run. That supplies
+     * only the port; the cluster that first answers there is the only one from then on. */
+    CLI_REACH_FIRST_CLUSTER
+};
+
+struct cli_target {
+    const char *host;
+    uint16_t port;
+    struct cli_endpoints candidates; /* in the order in which they are tried */
+    size_t known_count;              /* the first so many are known to form one cluster */
+    enum cli_reach reach;
+    struct cli_dir dir;
+    bool is_in_dir; /* host and port are those of a node in `dir` */
+};
+
+/* Takes what the flags leave open from the directory. False, after a line on stderr, if the command
+ * would reach another cluster than was meant. */
+bool cli_target_parse(const struct cli_target_flags *flags, enum cli_scope scope,
+                      struct cli_target *out);
+
+/* False, after a line on stderr, if --port or --nodes differ from what the directory records. */
+bool cli_target_agrees(const struct cli_target *target, const struct cli_shape *shape);
+/* Whether the node of the directory that has this port is running. */
+bool cli_target_runs_at(const struct cli_target *target, unsigned port);
+/* UNAVAILABLE if the directory selects the cluster, and none of its nodes is running. */
+enum status cli_target_check_any(const struct cli_target *target, struct error *error) MUST_CHECK;
 
 #endif

@@ -2,6 +2,7 @@
 #include "cli_records.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -35,45 +36,42 @@ bool cli_file_replace(const char *path, const struct buf *text) {
     return written;
 }
 
-bool cli_file_may_replace(const struct cli_options *options, const char *name,
-                          const char *pattern) {
+bool cli_file_may_replace(const struct cli_dir *dir, const char *name, const char *pattern) {
     struct error error;
-    if (user_path_check_file(options->dir, name, pattern, &error) == STATUS_OK) return true;
+    if (user_path_check_file(dir->path, name, pattern, &error) == STATUS_OK) return true;
     (void)fprintf(stderr, "cairn: %s\n", error.message);
     return false;
 }
 
-bool cli_records_may_replace(const struct cli_options *options, unsigned node) {
+bool cli_records_may_replace(const struct cli_dir *dir, unsigned node) {
     static const char *const suffixes[] = {"pid",        "id",    "removed",
                                            "restarting", "flags", "flags.new"};
     for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
         char name[32];
         (void)snprintf(name, sizeof(name), "n%u.%s", node, suffixes[i]);
         const char *pattern = strstr(name, "flags") ? "^(--[a-z][^ \n]*\n)+$" : USER_PATH_NUMBER;
-        if (!cli_file_may_replace(options, name, pattern)) return false;
+        if (!cli_file_may_replace(dir, name, pattern)) return false;
     }
     return true;
 }
 
-char *cli_record_path(const struct cli_options *options, unsigned node, const char *suffix,
-                      char *out) {
-    (void)snprintf(out, CLI_PATH_BYTES, "%.400s/n%u%s", options->dir, node, suffix);
+char *cli_record_path(const struct cli_dir *dir, unsigned node, const char *suffix, char *out) {
+    (void)snprintf(out, CLI_PATH_BYTES, "%.400s/n%u%s", dir->path, node, suffix);
     return out;
 }
 
-long cli_record_read(const struct cli_options *options, unsigned node, const char *suffix) {
+long cli_record_read(const struct cli_dir *dir, unsigned node, const char *suffix) {
     char path[CLI_PATH_BYTES], line[32];
-    FILE *file = fopen(cli_record_path(options, node, suffix, path), "re");
+    FILE *file = fopen(cli_record_path(dir, node, suffix, path), "re");
     if (file == NULL) return 0;
     long number = fgets(line, sizeof(line), file) != NULL ? strtol(line, NULL, 10) : 0;
     (void)fclose(file);
     return number;
 }
 
-bool cli_record_write(const struct cli_options *options, unsigned node, const char *suffix,
-                      long number) {
+bool cli_record_write(const struct cli_dir *dir, unsigned node, const char *suffix, long number) {
     char path[CLI_PATH_BYTES];
-    cli_record_path(options, node, suffix, path);
+    cli_record_path(dir, node, suffix, path);
     if (number == 0 && (unlink(path) == 0 || errno == ENOENT)) return true;
     struct buf text = BUF_INIT;
     buf_printf(&text, "%ld\n", number);
@@ -109,40 +107,78 @@ void cli_node_flags_merge(struct cli_node_flags *flags, const struct cli_node_fl
         cli_set_node_flag(flags, given->items[i]);
 }
 
-void cli_node_flags_read(FILE *file, struct cli_node_flags *flags) {
+static void read_flags(FILE *file, struct cli_node_flags *flags) {
     flags->count = 0;
     while (flags->count < CLI_NODE_FLAGS_MAX &&
            fscanf(file, "%127s", flags->items[flags->count]) == 1)
         flags->count++;
 }
 
-void cli_node_flags_print(const struct cli_node_flags *flags, struct buf *out) {
+static void print_flags(const struct cli_node_flags *flags, struct buf *out) {
     for (size_t i = 0; i < flags->count; i++)
         buf_printf(out, "%s\n", flags->items[i]);
 }
 
-void cli_node_flags_recall(const struct cli_options *options, unsigned node,
-                           struct cli_node_flags *flags) {
+void cli_node_flags_recall(const struct cli_dir *dir, unsigned node, struct cli_node_flags *flags) {
     char path[CLI_PATH_BYTES];
-    FILE *file = fopen(cli_record_path(options, node, ".flags", path), "re");
+    FILE *file = fopen(cli_record_path(dir, node, ".flags", path), "re");
     if (file == NULL) return;
-    cli_node_flags_read(file, flags);
+    read_flags(file, flags);
     (void)fclose(file);
 }
 
-void cli_node_flags_forget(const struct cli_options *options, unsigned nodes) {
+void cli_node_flags_forget(const struct cli_dir *dir, unsigned nodes) {
     char path[CLI_PATH_BYTES];
     for (unsigned node = 1; node <= nodes; node++) {
-        unlink(cli_record_path(options, node, ".flags", path));
-        unlink(cli_record_path(options, node, ".flags.new", path));
+        unlink(cli_record_path(dir, node, ".flags", path));
+        unlink(cli_record_path(dir, node, ".flags.new", path));
     }
 }
 
-void cli_node_flags_record(const struct cli_options *options, unsigned node, const char *suffix,
+void cli_node_flags_record(const struct cli_dir *dir, unsigned node, const char *suffix,
                            const struct cli_node_flags *flags) {
     char path[CLI_PATH_BYTES];
     struct buf text = BUF_INIT;
-    cli_node_flags_print(flags, &text);
-    (void)cli_file_replace(cli_record_path(options, node, suffix, path), &text);
+    print_flags(flags, &text);
+    (void)cli_file_replace(cli_record_path(dir, node, suffix, path), &text);
     buf_deinit(&text);
+}
+
+/* ---- DIR/cluster ----------------------------------------------------------------------------- */
+
+unsigned cli_shape_gateways(const struct cli_shape *shape) {
+    return (unsigned)__builtin_popcount(shape->gateway_mask);
+}
+
+static char *shape_path(const struct cli_dir *dir, char *out) {
+    snprintf(out, CLI_PATH_BYTES, "%.400s/cluster", dir->path);
+    return out;
+}
+
+bool cli_shape_read(const struct cli_dir *dir, struct cli_shape *out) {
+    char path[CLI_PATH_BYTES];
+    FILE *file = fopen(shape_path(dir, path), "re");
+    if (file == NULL) return false;
+    *out = (struct cli_shape){0};
+    int fields = fscanf(file, "nodes=%u port=%u founders=%u founded=%u gateway_mask=%x",
+                        &out->nodes, &out->port, &out->founders, &out->founded, &out->gateway_mask);
+    if (fields == 2) out->founders = out->nodes;
+    read_flags(file, &out->flags);
+    out->is_old = fseek(file, -2, SEEK_END) != 0 || fgetc(file) != '\n';
+    fclose(file);
+    return fields >= 2 && out->nodes > 0 && out->nodes <= CLI_NODES_MAX && out->port > 0 &&
+           out->port <= UINT16_MAX && out->founders <= out->nodes;
+}
+
+bool cli_shape_write(const struct cli_dir *dir, const struct cli_shape *shape) {
+    char path[CLI_PATH_BYTES];
+    struct buf text = BUF_INIT;
+    buf_printf(&text, "nodes=%u port=%u founders=%u founded=%u\n", shape->nodes, shape->port,
+               shape->founders, shape->founded);
+    if (shape->gateway_mask != 0) buf_printf(&text, "gateway_mask=%#x\n", shape->gateway_mask);
+    print_flags(&shape->flags, &text);
+    if (!shape->is_old) buf_append_byte(&text, '\n');
+    bool written = cli_file_replace(shape_path(dir, path), &text);
+    buf_deinit(&text);
+    return written;
 }

@@ -1,4 +1,7 @@
-/* cli_records.h - the small files that a local cluster keeps beside the directory of node k.
+/* cli_records.h - the small files that a local cluster keeps beside the directories of its nodes.
+ *
+ * DIR/cluster holds a struct cli_shape. It ends with an empty line, which older releases neither
+ * notice nor write. Node k has these:
  *
  *   nk.pid         its process ID; the process holds a lock on this file
  *   nk.id          the node ID that it reported when it last began to serve
@@ -11,45 +14,68 @@
 #ifndef CAIRN_CLI_RECORDS_H
 #define CAIRN_CLI_RECORDS_H
 
-#include <stdio.h>
+#include "buf.h"
+#include "cli_defaults.h"
 
-#include "cli.h"
-
-enum { CLI_PATH_BYTES = 512 };
+enum { CLI_PATH_BYTES = 512, CLI_NODE_FLAGS_MAX = 64 };
 enum cli_restart { CLI_RESTART_NONE, CLI_RESTART_BEGUN, CLI_RESTART_DRAINED };
+
+/* The directory of a local cluster. Node k listens on port + k - 1. */
+struct cli_dir {
+    const char *path;
+    uint16_t port;
+    unsigned nodes;        /* those that the command works on */
+    unsigned gateway_mask; /* bit k: node k is a gateway; `nodes` counts it */
+};
+
+/* Flags that are passed on to cairnd, as they are written there. */
+struct cli_node_flags {
+    char items[CLI_NODE_FLAGS_MAX][128];
+    size_t count;
+};
+
+struct cli_shape {
+    unsigned nodes, port, founders;
+    unsigned founded;      /* 0 or 1 */
+    unsigned gateway_mask; /* as in cli_dir */
+    struct cli_node_flags flags;
+    bool is_old; /* an older release wrote it last */
+};
+
+/* False: no cluster was started there. */
+bool cli_shape_read(const struct cli_dir *dir, struct cli_shape *out);
+/* False after a line on stderr. */
+bool cli_shape_write(const struct cli_dir *dir, const struct cli_shape *shape);
+unsigned cli_shape_gateways(const struct cli_shape *shape);
 
 /* Replaces a file atomically. It writes nothing if the text is unchanged, so that a full disk does
  * not prevent a start. False after a line on stderr. */
 bool cli_file_replace(const char *path, const struct buf *text);
 
 /* False, after a line on stderr, if Cairn did not write DIR/`name` (user_path_check_file). */
-bool cli_file_may_replace(const struct cli_options *options, const char *name, const char *pattern);
+bool cli_file_may_replace(const struct cli_dir *dir, const char *name, const char *pattern);
 /* The same for all of the files above. */
-bool cli_records_may_replace(const struct cli_options *options, unsigned node);
+bool cli_records_may_replace(const struct cli_dir *dir, unsigned node);
 
 /* Returns `out`, which has room for CLI_PATH_BYTES. */
-char *cli_record_path(const struct cli_options *options, unsigned node, const char *suffix,
-                      char *out);
+char *cli_record_path(const struct cli_dir *dir, unsigned node, const char *suffix, char *out);
 /* 0: there is no such file, or no number in it. */
-long cli_record_read(const struct cli_options *options, unsigned node, const char *suffix);
+long cli_record_read(const struct cli_dir *dir, unsigned node, const char *suffix);
 /* The number 0 deletes the file. False after a line on stderr. */
-bool cli_record_write(const struct cli_options *options, unsigned node, const char *suffix,
-                      long number);
+bool cli_record_write(const struct cli_dir *dir, unsigned node, const char *suffix, long number);
 
-/* Replaces `flags` with the rest of the file. */
-void cli_node_flags_read(FILE *file, struct cli_node_flags *flags);
-void cli_node_flags_print(const struct cli_node_flags *flags, struct buf *out);
+/* "--name=value" or "--name", in place of any other of that name. */
+void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 /* Whether there is a flag with the name of `flag`. */
 bool cli_node_flags_have(const struct cli_node_flags *flags, const char *flag);
 /* Lays the flags of `given` over `flags`. */
 void cli_node_flags_merge(struct cli_node_flags *flags, const struct cli_node_flags *given);
 /* Reads nk.flags. Without that file, `flags` is left as it is. */
-void cli_node_flags_recall(const struct cli_options *options, unsigned node,
-                           struct cli_node_flags *flags);
+void cli_node_flags_recall(const struct cli_dir *dir, unsigned node, struct cli_node_flags *flags);
 /* Deletes these records of nodes 1 to `nodes`, so that the flags in DIR/cluster apply. */
-void cli_node_flags_forget(const struct cli_options *options, unsigned nodes);
+void cli_node_flags_forget(const struct cli_dir *dir, unsigned nodes);
 /* A failure is only reported: the node can run without this record. */
-void cli_node_flags_record(const struct cli_options *options, unsigned node, const char *suffix,
+void cli_node_flags_record(const struct cli_dir *dir, unsigned node, const char *suffix,
                            const struct cli_node_flags *flags);
 
 #endif

@@ -9,13 +9,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli.h"
+#include "cli_cluster.h"
 #include "env_uv.h"
 #include "migrate.h"
 
 enum { NEW_PATH_BYTES_MAX = 380 /* cli_process.c adds to it */ };
 
 struct migration {
-    const struct cli_options *options;
+    const struct cli_scratch_options *options;
     struct migrate_source source;
     char old_dir[PATH_MAX], new_parent[PATH_MAX]; /* absolute */
     const char *new_dir;
@@ -55,28 +57,23 @@ static enum status check_arguments(struct migration *migration, struct error *er
     return STATUS_OK;
 }
 
-/* It has the size of the old cluster and, unless --engine is given, the same engine. */
-static struct cli_options new_cluster_options(const struct migration *migration) {
+/* Unless --engine is given, the new cluster has the engine of the old one. */
+static struct cli_start_options start_options(const struct migration *migration) {
+    const struct cli_scratch_options *options = migration->options;
     const struct migrate_source *source = &migration->source;
-    const struct cli_node_flags *given = &migration->options->node_flags;
-    struct cli_options cluster = *migration->options;
-    cluster.dir = arena_printf(source->arena, "%s/new", source->work_dir);
-    cluster.nodes = (unsigned)source->member_count;
-    cluster.node_flags.count = 0;
-    cli_set_node_flag(&cluster.node_flags,
+    struct cli_start_options start = {.program = options->program, .wait_s = options->wait_s};
+    cli_set_node_flag(&start.node_flags,
                       arena_printf(source->arena, "--engine=%s", source->gateway->engine));
-    for (size_t i = 0; i < given->count; i++)
-        cli_set_node_flag(&cluster.node_flags, given->items[i]);
-    return cluster;
+    cli_node_flags_merge(&start.node_flags, options->node_flags);
+    return start;
 }
 
-static enum status publish(const struct migration *migration, const struct cli_options *cluster,
-                           struct error *error) {
+static enum status publish(const struct migration *migration, const struct cli_dir *cluster,
+                           const char *engine_flag, struct error *error) {
     const struct migrate_source *source = &migration->source;
     const char *result =
-        source->is_node_dir ? arena_printf(source->arena, "%s/n1", cluster->dir) : cluster->dir;
-    const char *name = migration->options->arguments[1],
-               *engine_flag = cluster->node_flags.items[0];
+        source->is_node_dir ? arena_printf(source->arena, "%s/n1", cluster->path) : cluster->path;
+    const char *name = migration->options->arguments[1];
     TRY(env_dir_sync(source->env, result, error));
     TRY(env_file_rename(source->env, result, migration->new_dir, error));
     TRY(env_dir_sync(source->env, migration->new_parent, error));
@@ -89,18 +86,23 @@ static enum status publish(const struct migration *migration, const struct cli_o
 }
 
 static enum status migrate_in_work_dir(struct migration *migration, struct error *error) {
-    const struct cli_options *options = migration->options;
+    const struct cli_scratch_options *options = migration->options;
     struct migrate_source *source = &migration->source;
     TRY(migrate_source_copy(source, migration->old_dir, error));
     TRY(migrate_source_start(source, options->arguments[2], options->wait_s, error));
-    struct cli_options cluster = new_cluster_options(migration);
+    struct cli_dir cluster = {.path = arena_printf(source->arena, "%s/new", source->work_dir),
+                              .port = options->port,
+                              .nodes = (unsigned)source->member_count};
+    struct cli_start_options start = start_options(migration);
+    struct cli_connection *connection = cli_connection_of_dir(&cluster);
     enum status status =
-        cli_cluster_start(&cluster) == 0
+        cli_cluster_start(connection, &start) == 0
             ? migrate_tables(source->gateway->port, cluster.port, &interrupted, error)
             : error_set(error, STATUS_UNAVAILABLE, "the new cluster did not start");
-    cli_cluster_stop(&cluster);
+    cli_cluster_stop(connection);
+    cli_connection_close(connection);
     TRY(status);
-    return publish(migration, &cluster, error);
+    return publish(migration, &cluster, start.node_flags.items[0], error);
 }
 
 static enum status migrate(struct migration *migration, struct error *error) {
@@ -121,7 +123,7 @@ static enum status migrate(struct migration *migration, struct error *error) {
     return status;
 }
 
-int cli_migrate(const struct cli_options *options) {
+int cli_migrate(const struct cli_scratch_options *options) {
     struct arena arena;
     struct error error;
     struct log log;

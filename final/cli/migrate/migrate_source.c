@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #include "cairn_node_engine.h"
+#include "cli_connection.h"
+#include "cli_progress.h"
 #include "log_store.h"
 #include "migrate.h"
 #include "raft_log.pb-c.h"
@@ -194,15 +196,18 @@ static enum status check_running(struct migrate_source *source, struct error *er
 }
 
 static bool gateway_serves(struct migrate_source *source) {
-    struct sql_client *client;
-    struct error error;
+    struct cli_connection *connection =
+        cli_connection_of_dir(&(struct cli_dir){.port = source->gateway->port, .nodes = 1});
+    struct sql_client *client = NULL;
     bool failed = true;
-    if (sql_client_connect(source->env, "127.0.0.1", source->gateway->port, "cairn", "cairn",
-                           NS_PER_S, &client, &error) != STATUS_OK)
-        return false;
-    enum status status = sql_client_query(client, SLICE_LITERAL("SHOW TABLES"), NULL, NULL,
-                                          5 * NS_PER_S, &failed, &error);
+    enum status status = cli_connect_sql(connection, connection->target.candidates.items,
+                                         &(struct cli_sql_login){.timeout_ns = NS_PER_S}, &client,
+                                         &connection->error);
+    if (status == STATUS_OK)
+        status = sql_client_query(client, SLICE_LITERAL("SHOW TABLES"), NULL, NULL, 5 * NS_PER_S,
+                                  &failed, &connection->error);
     sql_client_close(client);
+    cli_connection_close(connection);
     return status == STATUS_OK && !failed;
 }
 

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "cli_connection.h"
 #include "cli_progress.h"
-#include "env_uv.h"
 #include "migrate.h"
 #include "pg_frontend.h"
 #include "sql_binder.h"
@@ -23,7 +23,7 @@ enum { TABLE_NAME = 1 };
 
 /* Each has a loop of its own, so that the row callback of one can wait for the other. */
 struct connection {
-    struct env *env;
+    struct cli_connection *node;
     struct sql_client *client;
 };
 
@@ -258,7 +258,7 @@ static enum status fetch_batch(struct table_copier *copier, struct connection *c
     buf_deinit(&messages);
     while ((status = sql_client_look(connection->client, &failure)) == STATUS_WOULD_BLOCK) {
         if (*copier->interrupted) return error_set(&copier->error, STATUS_CANCELLED, "interrupted");
-        cli_pause(connection->env, NS_PER_MS);
+        cli_pause(connection->node->env, NS_PER_MS);
     }
     if (status != STATUS_OK && copier->error.status == STATUS_OK) copier->error = failure;
     return copier->error.status;
@@ -270,7 +270,7 @@ static enum status scan_table(struct table_copier *copier, struct connection *co
     copier->digest = (struct table_digest){0};
     TRY(execute(copier, connection, SLICE_LITERAL("BEGIN")));
     enum status status = STATUS_OK;
-    cli_progress_begin(connection->env, "reading a table", NULL, NULL);
+    cli_progress_begin(connection->node->env, "reading a table", NULL, NULL);
     for (uint64_t requested = 0; status == STATUS_OK && copier->digest.rows == requested;
          requested += FETCH_ROWS) {
         cli_progress_set("%s %" PRIu64 " rows",
@@ -314,16 +314,15 @@ static enum status copy_tables(struct table_copier *copier) {
 
 static enum status connection_open(struct connection *connection, uint16_t port,
                                    struct error *error) {
-    struct log log;
-    log_init_null(&log);
-    connection->env = env_uv_new(&log);
-    return sql_client_connect(connection->env, "127.0.0.1", port, "cairn", "cairn",
-                              CONNECT_TIMEOUT_NS, &connection->client, error);
+    connection->node = cli_connection_of_dir(&(struct cli_dir){.port = port, .nodes = 1});
+    return cli_connect_sql(connection->node, connection->node->target.candidates.items,
+                           &(struct cli_sql_login){.timeout_ns = CONNECT_TIMEOUT_NS},
+                           &connection->client, error);
 }
 
 static void connection_close(struct connection *connection) {
     if (connection->client) sql_client_close(connection->client);
-    if (connection->env) env_uv_free(connection->env);
+    cli_connection_close(connection->node);
 }
 
 enum status migrate_tables(uint16_t old_port, uint16_t new_port,

@@ -1,11 +1,9 @@
-/* cli_cluster.c - a cluster of processes on this machine (cli_process.h): start, add, restart,
- * stop, status.
- *
- * DIR/cluster says how many nodes there are and where, how many of them are founders, whether they
- * have founded the cluster, which of them are gateways, and which flags they were given. It
- * ends with an empty line, which older releases neither notice nor write. */
+/* cli_cluster.c - see the header. */
+#include "cli_cluster.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,171 +13,97 @@
 
 #include "cairn_node_engine.h"
 #include "cairnd_flags.h"
-#include "cli_ask.h"
-#include "cli_defaults.h"
-#include "cli_endpoints.h"
-#include "cli_node.h"
-#include "cli_process.h"
-#include "cli_region.h"
-#include "cli_security.h"
-#include "env_uv.h"
+#include "cli_launch.h"
+#include "cli_local_certs.h"
+#include "cli_membership.h"
+#include "cli_progress.h"
+#include "cli_region_local.h"
+#include "cli_survey.h"
 #include "level_service.h"
 #include "user_path.h"
 
 #define GROUPS_WAIT_NS (5 * NS_PER_S)
 #define GROUPS_POLL_NS (50 * NS_PER_MS)
 
-/* ---- what the directory remembers ------------------------------------------------------------ */
-
-struct shape {
-    unsigned nodes, port, founders;
-    unsigned founded;      /* 0 or 1 */
-    unsigned gateway_mask; /* as in cli_options */
-    struct cli_node_flags flags;
-    bool is_old; /* an older release wrote it last */
+struct local_cluster {
+    struct cli_connection *connection;
+    const struct cli_start_options *options;
+    struct cli_launch launch;
+    struct cli_dir *dir; /* that of the launch; it grows with the cluster */
+    struct cli_shape shape;
+    bool is_recorded; /* otherwise the shape is empty */
 };
 
-static unsigned count_gateways(const struct shape *shape) {
-    return (unsigned)__builtin_popcount(shape->gateway_mask);
-}
-
-static char *shape_path(const struct cli_options *options, char *out) {
-    snprintf(out, CLI_PATH_BYTES, "%.400s/cluster", options->dir);
-    return out;
-}
-
-/* False: no cluster was started there. */
-static bool recall(const struct cli_options *options, struct shape *out) {
-    char path[CLI_PATH_BYTES];
-    FILE *file = fopen(shape_path(options, path), "re");
-    if (file == NULL) return false;
-    *out = (struct shape){0};
-    int fields = fscanf(file, "nodes=%u port=%u founders=%u founded=%u gateway_mask=%x",
-                        &out->nodes, &out->port, &out->founders, &out->founded, &out->gateway_mask);
-    if (fields == 2) out->founders = out->nodes;
-    cli_node_flags_read(file, &out->flags);
-    out->is_old = fseek(file, -2, SEEK_END) != 0 || fgetc(file) != '\n';
-    fclose(file);
-    return fields >= 2 && out->nodes > 0 && out->nodes <= CLI_NODES_MAX && out->port > 0 &&
-           out->port <= UINT16_MAX && out->founders <= out->nodes;
-}
-
-static bool remember(const struct cli_options *options, const struct shape *shape) {
-    char path[CLI_PATH_BYTES];
-    struct buf text = BUF_INIT;
-    buf_printf(&text, "nodes=%u port=%u founders=%u founded=%u\n", shape->nodes, shape->port,
-               shape->founders, shape->founded);
-    if (shape->gateway_mask != 0) buf_printf(&text, "gateway_mask=%#x\n", shape->gateway_mask);
-    cli_node_flags_print(&shape->flags, &text);
-    if (!shape->is_old) buf_append_byte(&text, '\n');
-    bool written = cli_file_replace(shape_path(options, path), &text);
-    buf_deinit(&text);
-    return written;
-}
+/* ---- what the directory remembers ------------------------------------------------------------ */
 
 /* A founded cluster can run with flags that are not recorded, as it must on a full disk. */
-static void remember_flags(const struct cli_options *options, const struct shape *shape) {
-    if (!remember(options, shape))
+static void remember_flags(const struct local_cluster *cluster) {
+    if (!cli_shape_write(cluster->dir, &cluster->shape))
         fputs("cairn: warning: the flags of the nodes will not be remembered\n", stderr);
 }
 
-bool cli_recall_cluster(struct cli_options *options) {
-    struct shape shape;
-    bool found = recall(options, &shape);
-    if (!found) shape = (struct shape){.nodes = CLI_DEFAULT_NODES, .port = CLI_DEFAULT_PORT};
-    bool is_local = found && options->port == 0 && strcmp(options->host, "127.0.0.1") == 0;
-    options->known_nodes = options->nodes > 0 ? options->nodes : is_local ? shape.nodes : 1;
-    if (is_local && !options->has_host)
-        options->reach = CLI_REACH_DIR;
-    else if (options->nodes == 0 && !cli_is_host_list(options->host))
-        options->reach = CLI_REACH_SAME_CLUSTER;
-    /* --nodes does not count the gateways of the directory. */
-    bool names_all = options->nodes + count_gateways(&shape) == shape.nodes &&
-                     (options->port == 0 || options->port == shape.port);
-    if (options->nodes == 0 || names_all) options->nodes = shape.nodes;
-    options->gateway_mask = shape.gateway_mask;
-    if (options->port == 0) options->port = (uint16_t)shape.port;
-    options->first_port = found ? (uint16_t)shape.port : options->port;
-    options->targets_local_cluster =
-        found && options->port >= shape.port && options->port < shape.port + shape.nodes &&
-        (strcmp(options->host, "127.0.0.1") == 0 || strcmp(options->host, "localhost") == 0);
-    return found;
-}
-
-/* False, after a line on stderr: the flags speak of another cluster than the directory. */
-static bool agrees(const struct cli_options *options, const struct shape *shape) {
-    if (shape->nodes == options->nodes && shape->port == options->port) return true;
-    fprintf(stderr,
-            "cairn: the cluster in %s has %u nodes, from port %u on: leave out --nodes and --port, "
-            "or give another --dir\ncairn: %s\n",
-            options->dir, shape->nodes - count_gateways(shape), shape->port,
-            shape->port == options->port
-                ? "cairn cluster add makes it larger"
-                : "to copy it to other ports, use cairn backup and cairn restore");
-    return false;
-}
-
-static bool agrees_on_gateways(const struct cli_options *options, const struct shape *shape) {
-    if (!options->has_gateways || options->gateways == count_gateways(shape)) return true;
+static bool agrees_on_gateways(const struct local_cluster *cluster) {
+    unsigned gateways = cli_shape_gateways(&cluster->shape);
+    if (!cluster->options->has_gateways || cluster->options->gateways == gateways) return true;
     (void)fprintf(
         stderr,
         "cairn: the cluster in %s has %u gateways: leave out --gateways (cairn cluster add "
         "--gateways=N adds some), or give another --dir\n",
-        options->dir, count_gateways(shape));
+        cluster->dir->path, gateways);
     return false;
 }
 
-/* Appends nodes to the shape and to the options. False, after a line on stderr: too many. */
-static bool grow(struct cli_options *options, struct shape *shape, unsigned count, bool gateways) {
+/* Appends nodes. False, after a line on stderr: too many. */
+static bool grow(struct local_cluster *cluster, unsigned count, bool gateways) {
+    struct cli_shape *shape = &cluster->shape;
     if (shape->nodes + count > CLI_NODES_MAX) {
         fprintf(stderr, "cairn: a directory holds %d nodes; start more by cairnd --join\n",
                 CLI_NODES_MAX);
         return false;
     }
     if (gateways) shape->gateway_mask |= ((1U << count) - 1) << (shape->nodes + 1);
-    options->nodes = shape->nodes += count;
-    options->gateway_mask = shape->gateway_mask;
+    cluster->dir->nodes = shape->nodes += count;
+    cluster->dir->gateway_mask = shape->gateway_mask;
     return true;
 }
 
 /* For a command that works on a cluster that runs. False, after a line on stderr: there is none. */
-static bool recall_running(const struct cli_options *given, struct shape *shape) {
-    unsigned up = 0;
-    bool known = recall(given, shape);
-    if (known && !agrees(given, shape)) return false;
-    for (unsigned node = 1; known && node <= shape->nodes; node++)
-        up += cli_process_pid(given, node) > 0;
-    if (up == 0)
-        fprintf(stderr, "cairn: no cluster runs in %s: see cairn cluster start\n", given->dir);
-    return up > 0;
+static bool check_running(const struct local_cluster *cluster) {
+    if (cluster->is_recorded && !cli_target_agrees(&cluster->connection->target, &cluster->shape))
+        return false;
+    for (unsigned node = 1; cluster->is_recorded && node <= cluster->shape.nodes; node++)
+        if (cli_process_pid(cluster->dir, node) > 0) return true;
+    fprintf(stderr, "cairn: no cluster runs in %s: see cairn cluster start\n", cluster->dir->path);
+    return false;
 }
 
 /* ---- the flags of the nodes ------------------------------------------------------------------ */
 
-/* The options with the node's recorded flags, and the given ones laid over them. */
-static struct cli_options with_recorded_flags(const struct cli_options *given,
-                                              const struct shape *shape, unsigned node) {
-    struct cli_options options = *given;
-    options.node_flags = shape->flags;
-    cli_node_flags_recall(given, node, &options.node_flags);
-    cli_node_flags_merge(&options.node_flags, &given->node_flags);
-    return options;
+/* The given flags, laid over the node's recorded ones if it keeps those. */
+static struct cli_node_setup setup_of(const struct local_cluster *cluster, unsigned node,
+                                      bool keeps_flags) {
+    struct cli_node_setup setup = {.program = cluster->options->program,
+                                   .certs = cluster->connection->credentials.certs};
+    if (keeps_flags) setup.flags = cluster->shape.flags;
+    if (keeps_flags) cli_node_flags_recall(cluster->dir, node, &setup.flags);
+    cli_node_flags_merge(&setup.flags, &cluster->options->node_flags);
+    return setup;
 }
 
 /* Older releases change the flags of the nodes without updating nk.flags. */
-static void forget_outdated_flags(const struct cli_options *options) {
-    struct shape shape;
-    if (!recall(options, &shape) || !shape.is_old) return;
-    cli_node_flags_forget(options, shape.nodes);
+static void forget_outdated_flags(const struct cli_dir *dir) {
+    struct cli_shape shape;
+    if (!cli_shape_read(dir, &shape) || !shape.is_old) return;
+    cli_node_flags_forget(dir, shape.nodes);
     shape.is_old = false;
-    (void)remember(options, &shape);
+    (void)cli_shape_write(dir, &shape);
 }
 
-static void warn_of_dropped_flags(const struct cli_options *options, const struct shape *shape) {
-    struct cli_node_flags named = options->node_flags;
-    for (unsigned node = 1; shape->founded && node <= shape->nodes; node++) {
-        struct cli_node_flags recorded = with_recorded_flags(options, shape, node).node_flags;
-        for (size_t i = 0; i < recorded.count && !cli_process_is_removed(options, node); i++) {
+static void warn_of_dropped_flags(const struct local_cluster *cluster) {
+    struct cli_node_flags named = cluster->options->node_flags;
+    for (unsigned node = 1; cluster->shape.founded && node <= cluster->shape.nodes; node++) {
+        struct cli_node_flags recorded = setup_of(cluster, node, true).flags;
+        for (size_t i = 0; i < recorded.count && !cli_process_is_removed(cluster->dir, node); i++) {
             if (cli_node_flags_have(&named, recorded.items[i])) continue;
             cli_set_node_flag(&named, recorded.items[i]);
             bool stays = strncmp(recorded.items[i], "--engine=", strlen("--engine=")) == 0 &&
@@ -194,386 +118,399 @@ static void warn_of_dropped_flags(const struct cli_options *options, const struc
 }
 
 /* The feature level of the node's data. 0: it does not run, or does not tell. */
-static uint32_t ask_format(const struct cli_options *options, unsigned node) {
-    if (cli_process_pid(options, node) == 0) return 0;
-    struct talk talk;
-    struct cli_ask ask;
-    begin_talk(&talk, options);
-    cli_ask_node(&talk.rpc, "127.0.0.1", (uint16_t)(options->port + node - 1), METHOD_LEVEL_STATUS,
-                 &ask);
-    bool answered = cli_ask_await(&ask, &talk.error) == STATUS_OK;
-    const Cairn__LevelStatus *levels = (Cairn__LevelStatus *)rpc_unpack(
-        &cairn__level_status__descriptor, buf_slice(&ask.reply), &talk.arena);
-    uint32_t format = answered && levels != NULL ? levels->format : 0;
-    cli_asks_deinit(&ask, 1);
-    (void)end_talk(&talk, STATUS_OK);
-    return format;
+static uint32_t ask_format(const struct local_cluster *cluster, unsigned node) {
+    struct cli_endpoint endpoint = cli_launch_endpoint(&cluster->launch, node);
+    struct cli_request request = {.method = METHOD_LEVEL_STATUS,
+                                  .timeout_ns = CLI_ANSWER_TIMEOUT_NS,
+                                  .reply_type = &cairn__level_status__descriptor};
+    struct cli_reply reply;
+    if (cli_process_pid(cluster->dir, node) == 0 ||
+        cli_call(cluster->connection, &endpoint, &request, &reply) != STATUS_OK ||
+        reply.message == NULL)
+        return 0;
+    return ((const Cairn__LevelStatus *)reply.message)->format;
 }
 
 /* Refuses what a node would refuse, before anything is stopped or recorded. */
-static bool check_flags(const struct cli_options *options, struct env *env, unsigned node) {
+static bool check_flags(const struct local_cluster *cluster, unsigned node,
+                        const struct cli_node_setup *setup) {
     char engine_dir[CLI_PATH_BYTES];
     struct error error;
-    cli_record_path(options, node, "/engine", engine_dir);
-    for (size_t i = 0; i < options->node_flags.count; i++) {
-        const char *flag = options->node_flags.items[i], *value = strchr(flag, '=');
-        enum status status = cairnd_flag_check(flag, options->certs, &error);
+    cli_record_path(cluster->dir, node, "/engine", engine_dir);
+    for (size_t i = 0; i < setup->flags.count; i++) {
+        const char *flag = setup->flags.items[i], *value = strchr(flag, '=');
+        enum status status = cairnd_flag_check(flag, setup->certs, &error);
         if (status == STATUS_OK && strncmp(flag, "--engine=", strlen("--engine=")) == 0) {
             const char *engine = value + 1;
-            status = cairn_node_choose_engine(env, engine_dir, &engine, &error);
+            status =
+                cairn_node_choose_engine(cluster->connection->env, engine_dir, &engine, &error);
         }
         if (status == STATUS_OK && strstr(flag, "--max-feature-level=") == flag)
-            status = feature_check_format(ask_format(options, node),
+            status = feature_check_format(ask_format(cluster, node),
                                           (uint32_t)strtoul(value + 1, NULL, 10), &error);
         if (status != STATUS_OK) {
             fprintf(stderr, "cairn: %s\n", error.message);
             return false;
         }
-        if (strcmp(flag, "--transport=quic") == 0 && !cli_cairnd_accepts(options, flag))
-            return false;
+        if (strcmp(flag, "--transport=quic") == 0 && !cli_cairnd_accepts(setup, flag)) return false;
     }
     return true;
 }
 
-/* ---- commands -------------------------------------------------------------------------------- */
-
-static int with_env(const struct cli_options *options,
-                    bool (*command)(const struct cli_options *options, struct env *env)) {
-    struct log log;
-    log_init_null(&log);
-    struct env *env = env_uv_new(&log);
-    bool done = command(options, env);
-    env_uv_free(env);
-    return done ? 0 : 1;
-}
-
-static bool host_is_this_machine(const struct cli_options *options, struct env *env) {
-    struct listener *listener;
-    struct error error;
-    if (env_listen(env, options->host, 0, NULL, NULL, &listener, &error) != STATUS_OK) return false;
-    listener_close(listener);
-    return true;
-}
-
-bool cli_check_local_address(const struct cli_options *options) {
-    struct shape shape;
-    if (!recall(options, &shape)) return true;
-    if (options->port < shape.port || options->port >= shape.port + shape.nodes ||
-        (!options->targets_local_cluster && with_env(options, host_is_this_machine) != 0)) {
-        fprintf(stderr,
-                "cairn: %s:%u is not a node of the cluster in %s; only --dir selects a local "
-                "cluster\n",
-                options->host, options->port, options->dir);
-        return false;
-    }
-    /* A smaller --nodes selects the first nodes, so it contradicts the port of a later one. */
-    return options->port == shape.port || options->nodes >= shape.nodes || agrees(options, &shape);
-}
+/* ---- start ----------------------------------------------------------------------------------- */
 
 /* Commands that start nodes take turns. Otherwise two could start the same node, and the one that
  * fails would overwrite the process ID of the one that runs. */
-static int with_lock(const struct cli_options *options,
-                     bool (*command)(const struct cli_options *options, struct env *env)) {
-    int dir = open(options->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir >= 0 && flock(dir, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        (void)fprintf(stderr, "cairn: waiting for another command in %s\n", options->dir);
-        (void)flock(dir, LOCK_EX);
+static int with_lock(struct cli_connection *connection, const struct cli_start_options *options,
+                     bool (*command)(struct local_cluster *cluster)) {
+    struct local_cluster cluster = {.connection = connection,
+                                    .options = options,
+                                    .launch = {.connection = connection,
+                                               .dir = connection->target.dir,
+                                               .wait_s = options->wait_s},
+                                    .dir = &cluster.launch.dir};
+    int lock = open(cluster.dir->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        (void)fprintf(stderr, "cairn: waiting for another command in %s\n", cluster.dir->path);
+        (void)flock(lock, LOCK_EX);
     }
-    forget_outdated_flags(options);
-    int exit_status = with_env(options, command);
-    if (dir >= 0) close(dir);
-    return exit_status;
+    forget_outdated_flags(cluster.dir);
+    cluster.is_recorded = cli_shape_read(cluster.dir, &cluster.shape);
+    bool done = cli_process_check_identified(cluster.dir, connection->env) && command(&cluster);
+    if (lock >= 0) close(lock);
+    return done ? 0 : 1;
 }
 
-static bool has_ports(const struct cli_options *options, struct env *env) {
-    if (options->port + options->nodes - 1 <= UINT16_MAX) return cli_ports_are_free(options, env);
-    fprintf(stderr, "cairn: there are no %u ports from %u on\n", options->nodes, options->port);
+static bool has_ports(const struct local_cluster *cluster) {
+    const struct cli_dir *dir = cluster->dir;
+    if (dir->port + dir->nodes - 1 <= UINT16_MAX)
+        return cli_ports_are_free(dir, cluster->connection->env);
+    fprintf(stderr, "cairn: there are no %u ports from %u on\n", dir->nodes, dir->port);
     return false;
 }
 
 /* Once it is founded all nodes join, so that one whose directory was deleted becomes a new node.
  * But if all were deleted, there is nothing to join. */
-static bool is_founded(const struct cli_options *options, const struct shape *shape) {
+static bool is_founded(const struct cli_dir *dir, const struct cli_shape *shape) {
     for (unsigned node = 1; shape->founded && node <= shape->nodes; node++)
-        if (cli_process_has_data(options, node) && !cli_process_is_gateway(options, node))
-            return true;
+        if (cli_process_has_data(dir, node) && !cli_process_is_gateway(dir, node)) return true;
     return false;
 }
 
 /* A node is ready once the system range and the clock have leaders; other groups may still be
  * electing theirs. A lasting fault does not fail the start: `cairn status` reports it. */
-static void await_groups(const struct cli_options *options, struct env *env) {
-    uint64_t deadline_ns = env_deadline_ns(env, GROUPS_WAIT_NS);
-    while (!cli_groups_are_healthy(options, env) && env_now_ns(env) < deadline_ns)
-        cli_pause(env, GROUPS_POLL_NS);
+static void await_groups(struct cli_connection *connection) {
+    uint64_t deadline_ns = env_deadline_ns(connection->env, GROUPS_WAIT_NS);
+    while (!cli_groups_are_healthy(connection) && env_now_ns(connection->env) < deadline_ns)
+        cli_pause(connection->env, GROUPS_POLL_NS);
 }
 
-static bool needs_start(const struct cli_options *options, const struct shape *shape,
-                        unsigned node) {
-    return cli_process_pid(options, node) == 0 &&
-           !(shape->founded && cli_process_is_removed(options, node));
+static bool needs_start(const struct local_cluster *cluster, unsigned node) {
+    return cli_process_pid(cluster->dir, node) == 0 &&
+           !(cluster->shape.founded && cli_process_is_removed(cluster->dir, node));
 }
 
-static bool start_one(const struct cli_options *given, const struct shape *shape, unsigned node,
-                      bool keeps_flags, pid_t *started) {
-    struct cli_options options = keeps_flags ? with_recorded_flags(given, shape, node) : *given;
-    bool founds = !shape->founded && node <= shape->founders;
-    started[node] = cli_process_start(&options, node, founds ? shape->founders : 0);
-    return started[node] > 0;
+static bool start_one(struct local_cluster *cluster, unsigned node, bool keeps_flags) {
+    const struct cli_shape *shape = &cluster->shape;
+    struct cli_node_setup setup = setup_of(cluster, node, keeps_flags);
+    unsigned founders = !shape->founded && node <= shape->founders ? shape->founders : 0;
+    cluster->launch.started[node] = cli_process_start(cluster->dir, &setup, node, founders);
+    return cluster->launch.started[node] > 0;
 }
 
 /* A node without data would join as a new one, so it waits until the others have confirmed that it
  * was not removed. */
-static bool start_missing(const struct cli_options *options, struct env *env,
-                          const struct shape *shape, bool keeps_flags) {
-    pid_t started[CLI_NODES_MAX + 1] = {0};
+static bool start_missing(struct local_cluster *cluster, bool keeps_flags) {
+    const struct cli_launch *launch = &cluster->launch;
+    unsigned nodes = cluster->dir->nodes;
     bool any_waits = false;
-    for (unsigned node = 1; node <= options->nodes; node++) {
-        if (!needs_start(options, shape, node)) continue;
-        if (shape->founded && !cli_process_has_data(options, node))
+    for (unsigned node = 1; node <= nodes; node++) {
+        if (!needs_start(cluster, node)) continue;
+        if (cluster->shape.founded && !cli_process_has_data(cluster->dir, node))
             any_waits = true;
-        else if (!start_one(options, shape, node, keeps_flags, started))
+        else if (!start_one(cluster, node, keeps_flags))
             return false;
     }
-    if (any_waits && !cli_record_removals(options, env, started)) return false;
-    for (unsigned node = 1; any_waits && node <= options->nodes; node++)
-        if (started[node] == 0 && needs_start(options, shape, node) &&
-            !start_one(options, shape, node, keeps_flags, started))
+    if (any_waits && !cli_record_removals(launch)) return false;
+    for (unsigned node = 1; any_waits && node <= nodes; node++)
+        if (launch->started[node] == 0 && needs_start(cluster, node) &&
+            !start_one(cluster, node, keeps_flags))
             return false;
-    if (cli_await_serving(options, env, 1, options->nodes, started)) return true;
+    if (cli_await_serving(launch, 1, nodes)) return true;
     /* The other nodes may be about to fail too. If all do, the start is undone. */
-    for (unsigned node = 1; node <= options->nodes; node++)
-        if (started[node] > 0) cli_process_await_settled(options, node);
+    for (unsigned node = 1; node <= nodes; node++)
+        if (launch->started[node] > 0) cli_await_settled(launch, node);
     return false;
 }
 
 /* Returns whether any node runs. */
-static bool report_running(const struct cli_options *options) {
+static bool report_running(const struct cli_dir *dir, bool has_flags) {
     bool any = false;
-    for (unsigned node = 1; node <= options->nodes; node++) {
-        pid_t pid = cli_process_pid(options, node);
+    for (unsigned node = 1; node <= dir->nodes; node++) {
+        pid_t pid = cli_process_pid(dir, node);
         if (pid == 0) continue;
         any = true;
-        printf("node %u runs already (pid %ld)\n", cli_process_id(options, node), (long)pid);
-        if (options->node_flags.count > 0)
+        printf("node %u runs already (pid %ld)\n", cli_process_id(dir, node), (long)pid);
+        if (has_flags)
             fprintf(stderr,
                     "cairn: node %u keeps its old flags; cairn cluster restart changes them\n",
-                    cli_process_id(options, node));
+                    cli_process_id(dir, node));
     }
     return any;
 }
 
-/* The shape is recorded before any node starts, so that `cluster stop` finds them all. */
-static bool start_all(const struct cli_options *given, struct env *env) {
-    struct cli_options all = *given; /* with the gateways of a new cluster */
-    const struct cli_options *options = &all;
-    struct shape shape;
-    bool is_new = !recall(options, &shape);
-    if (is_new)
-        shape = (struct shape){
-            .nodes = options->nodes, .port = options->port, .founders = options->nodes};
-    if (is_new && !grow(&all, &shape, given->gateways, true)) return false;
-    if (is_new && !cli_file_may_replace(options, "cluster", NULL)) return false;
-    for (unsigned node = 1; is_new && node <= options->nodes; node++)
-        if (!cli_records_may_replace(options, node)) return false;
-    if (!agrees(options, &shape) || !agrees_on_gateways(options, &shape)) return false;
-    if (!cli_process_check_identified(options, env)) return false;
-    shape.founded = is_founded(options, &shape);
-    for (unsigned node = 1; node <= options->nodes; node++)
-        if (needs_start(options, &shape, node) && !check_flags(options, env, node)) return false;
-    if (!has_ports(options, env) || !cli_regions_prepare(given, is_new)) return false;
-    struct shape before = shape;
-    bool keeps_flags = report_running(options);
-    if (!keeps_flags) {
-        warn_of_dropped_flags(options, &shape);
-        shape.flags = options->node_flags;
+/* An operator may have resumed or removed the node since. */
+static enum status resume_if_drained(struct cli_connection *connection, uint64_t node_id) {
+    const Cairn__NodeSummaries *all = NULL;
+    TRY(cli_fetch_members(connection, &all));
+    const Cairn__NodeSummary *node = cli_find_member(all, node_id);
+    bool is_drained = all->may_be_old || (node != NULL && node->standing == NODE_DRAINING);
+    return is_drained ? cli_set_standing(connection, node_id, NODE_ACTIVE) : STATUS_OK;
+}
+
+/* Finishes the restarts that were cut short, for the nodes that run again. */
+static enum status resume_interrupted(const struct local_cluster *cluster) {
+    const struct cli_dir *dir = cluster->dir;
+    for (unsigned node = 1; node <= dir->nodes; node++) {
+        if (cli_process_pid(dir, node) == 0) continue;
+        if (cli_record_read(dir, node, ".restarting") == CLI_RESTART_DRAINED)
+            TRY(resume_if_drained(cluster->connection, cli_process_id(dir, node)));
+        (void)cli_record_write(dir, node, ".restarting", CLI_RESTART_NONE);
     }
-    if (shape.founded)
-        remember_flags(options, &shape);
-    else if (!remember(options, &shape))
+    return STATUS_OK;
+}
+
+/* Chooses the settings for the regions of a new cluster, if it has any. */
+static enum status configure_regions(struct cli_connection *connection, const struct cli_dir *dir) {
+    struct cli_regions regions;
+    if (!cli_regions_load(dir, &regions)) return STATUS_OK;
+    for (unsigned r = 0; r < regions.count; r++) {
+        printf("region %s: port%s", regions.names[r], r + regions.count < dir->nodes ? "s" : "");
+        for (unsigned k = r; k < dir->nodes; k += regions.count)
+            printf(" %u", dir->port + k);
+        printf("\n");
+    }
+    printf("a round trip between regions takes %u ms\n", regions.round_trip_ms);
+    bool is_far = regions.round_trip_ms > CLI_DEFAULT_ROUND_TRIP_MS;
+    TRY(cli_change_setting(connection, "election_timeout", is_far ? "2s" : "1s"));
+    TRY(cli_change_setting(connection, "clock_bound", is_far ? "1s" : "500ms"));
+    return cli_change_setting(connection, "home_region", regions.names[0]);
+}
+
+static bool shape_new_cluster(struct local_cluster *cluster) {
+    const struct cli_dir *dir = cluster->dir;
+    cluster->shape =
+        (struct cli_shape){.nodes = dir->nodes, .port = dir->port, .founders = dir->nodes};
+    if (!grow(cluster, cluster->options->gateways, true) ||
+        !cli_file_may_replace(dir, "cluster", NULL))
         return false;
-    if (!keeps_flags) cli_node_flags_forget(options, shape.nodes);
-    if (!start_missing(options, env, &shape, keeps_flags)) {
-        if (before.founded && !cli_process_any_runs(options)) (void)remember(options, &before);
-        return false;
-    }
-    await_groups(options, env);
-    if (!cli_node_resume_interrupted(options)) return false;
-    if (options->certs != NULL) cli_cert_print_psql(options);
-    if (shape.founded) return true;
-    shape.founded = true;
-    return cli_regions_configure(options) && remember(options, &shape);
-}
-
-int cli_cluster_start(const struct cli_options *options) {
-    struct shape shape;
-    struct error error;
-    if (!recall(options, &shape) &&
-        user_path_check_outside_node(options->dir, &error) != STATUS_OK) {
-        fprintf(stderr, "cairn: %s\n", error.message);
-        return 1;
-    }
-    return cli_make_dir(options->dir) ? with_lock(options, start_all) : 1;
-}
-
-/* It is remembered first: a node that is slow to join must not be left out by `cluster stop`. */
-static bool add_one(const struct cli_options *given, struct env *env) {
-    pid_t started[CLI_NODES_MAX + 1] = {0};
-    struct cli_options options = *given;
-    struct shape shape;
-    if (!recall_running(given, &shape)) return false;
-    struct shape before = shape;
-    options.node_flags = shape.flags;
-    cli_node_flags_merge(&options.node_flags, &given->node_flags);
-    if (!grow(&options, &shape, 1, given->has_gateways)) return false;
-    unsigned node = shape.nodes;
-    if (!check_flags(&options, env, node) || !has_ports(&options, env)) return false;
-    if (!cli_records_may_replace(&options, node) || !remember(&options, &shape)) return false;
-    started[node] = cli_process_start(&options, node, 0);
-    if (started[node] > 0 && cli_await_serving(&options, env, node, node, started)) return true;
-    /* A node that the cluster has refused would make every later start fail. */
-    if (cli_process_pid(&options, node) == 0) (void)remember(&options, &before);
-    return false;
-}
-
-static bool add_all(const struct cli_options *given, struct env *env) {
-    struct cli_options options = *given;
-    if (!cli_process_check_identified(given, env)) return false;
-    for (unsigned left = given->has_gateways ? given->gateways : 1; left > 0; left--) {
-        if (!add_one(&options, env)) return false;
-        options.nodes++;
-    }
+    for (unsigned node = 1; node <= dir->nodes; node++)
+        if (!cli_records_may_replace(dir, node)) return false;
     return true;
 }
 
-int cli_cluster_add(const struct cli_options *options) { return with_lock(options, add_all); }
+/* The shape is recorded before any node starts, so that `cluster stop` finds them all. */
+static bool start_all(struct local_cluster *cluster) {
+    struct cli_connection *connection = cluster->connection;
+    const struct cli_start_options *options = cluster->options;
+    const struct cli_dir *dir = cluster->dir;
+    struct cli_shape *shape = &cluster->shape;
+    struct cli_node_setup given = setup_of(cluster, 0, false);
+    bool is_new = !cluster->is_recorded;
+    if (is_new ? !shape_new_cluster(cluster) : !cli_target_agrees(&connection->target, shape))
+        return false;
+    if (!agrees_on_gateways(cluster)) return false;
+    shape->founded = is_founded(dir, shape);
+    for (unsigned node = 1; node <= dir->nodes; node++)
+        if (needs_start(cluster, node) && !check_flags(cluster, node, &given)) return false;
+    if (!has_ports(cluster) || !cli_regions_prepare(&connection->target.dir, options->regions,
+                                                    options->round_trip_ms, is_new))
+        return false;
+    struct cli_shape before = *shape;
+    bool keeps_flags = report_running(dir, given.flags.count > 0);
+    if (!keeps_flags) {
+        warn_of_dropped_flags(cluster);
+        shape->flags = given.flags;
+    }
+    if (shape->founded)
+        remember_flags(cluster);
+    else if (!cli_shape_write(dir, shape))
+        return false;
+    if (!keeps_flags) cli_node_flags_forget(dir, shape->nodes);
+    if (!start_missing(cluster, keeps_flags)) {
+        if (before.founded && !cli_process_any_runs(dir)) (void)cli_shape_write(dir, &before);
+        return false;
+    }
+    await_groups(connection);
+    if (cli_report(connection, resume_interrupted(cluster)) != 0) return false;
+    if (given.certs != NULL) cli_local_certs_print_psql(dir, given.certs);
+    if (shape->founded) return true;
+    shape->founded = true;
+    return cli_report(connection, configure_regions(connection, dir)) == 0 &&
+           cli_shape_write(dir, shape);
+}
 
-struct restart {
-    const struct cli_options *options;
-    struct env *env;
-    unsigned node;
-};
+int cli_cluster_start(struct cli_connection *connection, const struct cli_start_options *options) {
+    const struct cli_dir *dir = &connection->target.dir;
+    struct cli_shape shape;
+    if (!cli_shape_read(dir, &shape) &&
+        cli_report(connection, user_path_check_outside_node(dir->path, &connection->error)) != 0)
+        return 1;
+    return cli_make_dir(dir->path) ? with_lock(connection, options, start_all) : 1;
+}
 
-static bool restart_one(void *arg) {
-    const struct restart *restart = arg;
-    const struct cli_options *options = restart->options;
-    pid_t started[CLI_NODES_MAX + 1] = {0}, pid = cli_process_pid(options, restart->node);
+/* ---- add ------------------------------------------------------------------------------------- */
+
+/* It is remembered first: a node that is slow to join must not be left out by `cluster stop`. */
+static bool add_one(struct local_cluster *cluster) {
+    const struct cli_dir *dir = cluster->dir;
+    struct cli_shape before = cluster->shape;
+    struct cli_node_setup setup = setup_of(cluster, 0, true); /* no node 0 has flags of its own */
+    if (!grow(cluster, 1, cluster->options->has_gateways)) return false;
+    unsigned node = dir->nodes;
+    if (!check_flags(cluster, node, &setup) || !has_ports(cluster)) return false;
+    if (!cli_records_may_replace(dir, node) || !cli_shape_write(dir, &cluster->shape)) return false;
+    pid_t pid = cluster->launch.started[node] = cli_process_start(dir, &setup, node, 0);
+    if (pid > 0 && cli_await_serving(&cluster->launch, node, node)) return true;
+    /* A node that the cluster has refused would make every later start fail. */
+    if (cli_process_pid(dir, node) == 0) (void)cli_shape_write(dir, &before);
+    return false;
+}
+
+static bool add_all(struct local_cluster *cluster) {
+    const struct cli_start_options *options = cluster->options;
+    unsigned count = options->has_gateways ? options->gateways : 1;
+    if (count > 0 && !check_running(cluster)) return false;
+    while (count > 0 && add_one(cluster))
+        count--;
+    return count == 0;
+}
+
+int cli_cluster_add(struct cli_connection *connection, const struct cli_start_options *options) {
+    return with_lock(connection, options, add_all);
+}
+
+/* ---- restart --------------------------------------------------------------------------------- */
+
+static bool stop_and_start(struct local_cluster *cluster, unsigned node) {
+    struct cli_node_setup setup = setup_of(cluster, node, true);
+    pid_t pid = cli_process_pid(cluster->dir, node);
     if (pid > 0) {
         kill(pid, SIGTERM);
-        cli_process_await_end(options, restart->env, restart->node, pid);
-        printf("node %u stopped\n", cli_process_id(options, restart->node));
+        cli_process_await_end(cluster->dir, cluster->connection->env, node, pid);
+        printf("node %u stopped\n", cli_process_id(cluster->dir, node));
     }
-    started[restart->node] = cli_process_start(options, restart->node, 0);
-    return started[restart->node] > 0 &&
-           cli_await_serving(options, restart->env, restart->node, restart->node, started);
+    pid = cluster->launch.started[node] = cli_process_start(cluster->dir, &setup, node, 0);
+    return pid > 0 && cli_await_serving(&cluster->launch, node, node);
+}
+
+/* Drains the node first, and gives it back the membership state that it had. A gateway is restarted
+ * at once. */
+static enum status restart_one(struct local_cluster *cluster, unsigned node) {
+    struct cli_connection *connection = cluster->connection;
+    const struct cli_start_options *options = cluster->options;
+    struct cli_endpoint endpoint = cli_launch_endpoint(&cluster->launch, node);
+    struct cli_reply reply;
+    bool needs_drain = false;
+    TRY(cli_call(connection, &endpoint, &cli_status_request, &reply));
+    const NodeStatus *status = reply.message;
+    uint64_t id = status != NULL ? status->node_id : 0;
+    if (status == NULL || !status->gateway)
+        TRY(cli_await_all_up(connection, id, options->wait_s, options->force, &needs_drain));
+    if (!cli_record_write(cluster->dir, node, ".restarting",
+                          needs_drain ? CLI_RESTART_DRAINED : CLI_RESTART_BEGUN))
+        return error_set(&connection->error, STATUS_IO, "node %" PRIu64 " was not restarted", id);
+    if (needs_drain) {
+        TRY(cli_set_standing(connection, id, NODE_DRAINING));
+        TRY(cli_await_standing(connection, id, NODE_DRAINING, options->wait_s));
+    }
+    if (!stop_and_start(cluster, node))
+        return error_set(&connection->error, STATUS_UNAVAILABLE,
+                         "node %" PRIu64 " is not back; cairn cluster start tries again", id);
+    if (needs_drain) TRY(cli_set_standing(connection, id, NODE_ACTIVE));
+    (void)cli_record_write(cluster->dir, node, ".restarting", CLI_RESTART_NONE);
+    return STATUS_OK;
 }
 
 /* Brings back a node that an interrupted restart has left stopped or drained. */
-static bool finish_last_restart(const struct cli_options *given, struct env *env,
-                                const struct shape *shape) {
-    for (unsigned node = 1; node <= given->nodes; node++) {
-        if (cli_record_read(given, node, ".restarting") == CLI_RESTART_NONE) continue;
-        cli_process_await_settled(given, node);
-        pid_t started[CLI_NODES_MAX + 1] = {0};
-        if (needs_start(given, shape, node)) {
-            if (!cli_process_has_data(given, node)) continue;
-            if (!has_ports(given, env) || !start_one(given, shape, node, true, started))
-                return false;
+static bool finish_last_restart(struct local_cluster *cluster) {
+    for (unsigned node = 1; node <= cluster->dir->nodes; node++) {
+        if (cli_record_read(cluster->dir, node, ".restarting") == CLI_RESTART_NONE) continue;
+        cli_await_settled(&cluster->launch, node);
+        if (needs_start(cluster, node)) {
+            if (!cli_process_has_data(cluster->dir, node)) continue;
+            if (!has_ports(cluster) || !start_one(cluster, node, true)) return false;
         }
-        if (!cli_await_serving(given, env, node, node, started)) return false;
+        if (!cli_await_serving(&cluster->launch, node, node)) return false;
     }
-    return cli_node_resume_interrupted(given);
+    return cli_report(cluster->connection, resume_interrupted(cluster)) == 0;
 }
 
 /* Whether a restart was interrupted in a cluster that has no other node. */
-static bool is_only_node_restarting(const struct cli_options *options) {
-    for (unsigned node = 1; node <= options->nodes; node++)
-        if (cli_record_read(options, node, ".restarting") == CLI_RESTART_NONE &&
-            !cli_process_is_removed(options, node))
+static bool is_only_node_restarting(const struct cli_dir *dir) {
+    for (unsigned node = 1; node <= dir->nodes; node++)
+        if (cli_record_read(dir, node, ".restarting") == CLI_RESTART_NONE &&
+            !cli_process_is_removed(dir, node))
             return false;
     return true;
 }
 
 /* It ends with the first node that does not come back: a bad build costs one. */
-static bool restart_all(const struct cli_options *given, struct env *env) {
-    struct shape shape;
-    if (!cli_process_check_identified(given, env)) return false;
-    bool resumes = recall(given, &shape) && is_only_node_restarting(given);
-    if (resumes ? !agrees(given, &shape) : !recall_running(given, &shape)) return false;
-    for (unsigned node = 1; node <= given->nodes; node++)
-        if (!check_flags(given, env, node)) return false;
-    if (!finish_last_restart(given, env, &shape)) return false;
-    for (unsigned node = 1; node <= given->nodes; node++) {
-        struct cli_options options = with_recorded_flags(given, &shape, node);
-        struct restart restart = {.options = &options, .env = env, .node = node};
-        uint16_t port = (uint16_t)(options.port + node - 1);
-        if (cli_process_pid(&options, node) == 0) {
-            printf("node %u does not run, and stays off\n", cli_process_id(&options, node));
-            cli_node_flags_record(given, node, ".flags", &options.node_flags);
-        } else if (cli_node_interrupt(&options, port, restart_one, &restart) != 0) {
+static bool restart_all(struct local_cluster *cluster) {
+    const struct cli_dir *dir = cluster->dir;
+    struct cli_node_setup given = setup_of(cluster, 0, false);
+    bool resumes = cluster->is_recorded && is_only_node_restarting(dir);
+    if (resumes ? !cli_target_agrees(&cluster->connection->target, &cluster->shape)
+                : !check_running(cluster))
+        return false;
+    for (unsigned node = 1; node <= dir->nodes; node++)
+        if (!check_flags(cluster, node, &given)) return false;
+    if (!finish_last_restart(cluster)) return false;
+    for (unsigned node = 1; node <= dir->nodes; node++) {
+        if (cli_process_pid(dir, node) == 0) {
+            struct cli_node_setup setup = setup_of(cluster, node, true);
+            printf("node %u does not run, and stays off\n", cli_process_id(dir, node));
+            cli_node_flags_record(dir, node, ".flags", &setup.flags);
+        } else if (cli_report(cluster->connection, restart_one(cluster, node)) != 0) {
             return false;
         }
     }
-    cli_node_flags_merge(&shape.flags, &given->node_flags);
-    remember_flags(given, &shape);
+    cli_node_flags_merge(&cluster->shape.flags, &given.flags);
+    remember_flags(cluster);
     return true;
 }
 
-int cli_cluster_restart(const struct cli_options *options) {
-    return with_lock(options, restart_all);
+int cli_cluster_restart(struct cli_connection *connection,
+                        const struct cli_start_options *options) {
+    return with_lock(connection, options, restart_all);
 }
 
-static bool stop_all(const struct cli_options *options, struct env *env) {
+/* ---- stop ------------------------------------------------------------------------------------ */
+
+int cli_cluster_stop(struct cli_connection *connection) {
+    const struct cli_dir *dir = &connection->target.dir;
+    struct env *env = connection->env;
     pid_t pids[CLI_NODES_MAX + 1];
-    bool any = false, are_identified = cli_process_check_identified(options, env);
+    bool any = false, are_identified = cli_process_check_identified(dir, env);
     for (unsigned node = 1; node <= CLI_NODES_MAX; node++) {
-        pids[node] = cli_process_pid(options, node);
-        if (cli_process_state(options, node) == CLI_PROCESS_BY_HAND) {
+        pids[node] = cli_process_pid(dir, node);
+        if (cli_process_state(dir, node) == CLI_PROCESS_BY_HAND) {
             any = true;
-            printf("node %u was started by hand, and keeps running\n",
-                   cli_process_id(options, node));
+            printf("node %u was started by hand, and keeps running\n", cli_process_id(dir, node));
         }
         if (pids[node] <= 0) continue;
         any = true;
-        if (node <= options->nodes)
+        if (node <= dir->nodes)
             kill(pids[node], SIGTERM);
         else
-            printf("node %u keeps running\n", cli_process_id(options, node));
+            printf("node %u keeps running\n", cli_process_id(dir, node));
     }
     if (!any && are_identified)
-        printf("no node of %s is running; for another cluster, give its --dir\n", options->dir);
-    for (unsigned node = 1; node <= options->nodes; node++) {
+        printf("no node of %s is running; for another cluster, give its --dir\n", dir->path);
+    for (unsigned node = 1; node <= dir->nodes; node++) {
         if (pids[node] == 0) continue;
-        cli_process_await_end(options, env, node, pids[node]);
-        printf("node %u stopped\n", cli_process_id(options, node));
+        cli_process_await_end(dir, env, node, pids[node]);
+        printf("node %u stopped\n", cli_process_id(dir, node));
     }
-    return are_identified;
-}
-
-int cli_cluster_stop(const struct cli_options *options) { return with_env(options, stop_all); }
-
-int cli_cluster_status(const struct cli_options *options) {
-    unsigned up = 0, down = 0;
-    for (unsigned node = 1; node <= options->nodes; node++) {
-        pid_t pid = cli_process_pid(options, node);
-        if (pid > 0) {
-            up++;
-            printf("node %u runs, pid %ld, port %u%s\n", cli_process_id(options, node), (long)pid,
-                   options->first_port + node - 1,
-                   cli_process_is_gateway(options, node) ? ", as a gateway" : "");
-        } else if (cli_process_runs(options, node)) {
-            up++;
-            printf("node %u runs, but cairn cannot stop or restart it from here\n",
-                   cli_process_id(options, node));
-        } else if (cli_process_is_removed(options, node)) {
-            printf("node %u was removed from the cluster\n", cli_process_id(options, node));
-        } else {
-            down++;
-            bool is_unknown = cli_process_state(options, node) == CLI_PROCESS_UNKNOWN;
-            printf("node %u %s\n", cli_process_id(options, node),
-                   is_unknown ? "may be running; this user cannot tell" : "does not run");
-        }
-    }
-    if (up == 0) return 1;
-    return cli_status(options) == 0 && down == 0 ? 0 : 1;
+    return are_identified ? 0 : 1;
 }

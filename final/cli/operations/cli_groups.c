@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "cairn_node.h"
-#include "cli.h"
+#include "cli_table.h"
 #include "mem.h"
 #include "node_warnings.h"
 
@@ -136,16 +136,10 @@ static void add_row(struct cli_table *table, const struct cli_group *group) {
 void cli_groups_print_table(const struct cli_groups *groups) {
     static const char *const header[] = {"range", "leader", "replicas up", "term", "commit", "lag"};
     struct cli_table table;
-    struct buf out = BUF_INIT;
-    cli_table_init(&table, ARRAY_LEN(header));
-    for (size_t i = 0; i < ARRAY_LEN(header); i++) {
-        cli_table_printf(&table, "%s", header[i]);
+    cli_table_init_named(&table, header, ARRAY_LEN(header));
+    for (size_t i = 0; i < ARRAY_LEN(header); i++)
         table.right_aligned[i] = true;
-    }
     for (size_t i = 0; i < groups->count; i++)
         add_row(&table, &groups->items[i]);
-    cli_table_render(&table, false, &out);
-    printf("%.*s", (int)out.len, (const char *)out.data);
-    buf_deinit(&out);
-    cli_table_deinit(&table);
+    cli_table_print(&table);
 }

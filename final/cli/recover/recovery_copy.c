@@ -2,7 +2,6 @@
  * the writes in its logs, clipped to those spans. */
 #include <stdlib.h>
 
-#include "cli.h"
 #include "cli_progress.h"
 #include "codec.h"
 #include "data_range.h"

@@ -4,7 +4,7 @@
 #define CAIRN_CLI_ANSWER_H
 
 #include "buf.h"
-#include "cli.h"
+#include "cli_table.h"
 #include "sql_client.h"
 
 /* All 0 at first. */

@@ -1,14 +1,11 @@
 /* cli_running.c - the progress of a statement: its COPY data, or that it waits for a majority. */
 #include "cairn_node.h"
-#include "cli_ask.h"
 #include "cli_progress.h"
 #include "cli_prompt_internal.h"
 
 static struct {
     const struct prompt *prompt;
     uint64_t copied_bytes;
-    struct metrics *metrics; /* NULL until the node is first asked */
-    struct rpc_context rpc;
     struct cli_ask ask;
     bool lacks_majority;
 } running;
@@ -42,22 +39,18 @@ static void refresh(void *arg) {
     const struct prompt *prompt = running.prompt;
     struct cli_ask *ask = &running.ask;
     (void)arg;
-    if (running.metrics == NULL) {
-        running.metrics = metrics_new();
-        rpc_context_init(&running.rpc, prompt->env, running.metrics);
-    }
     bool is_unanswered = ask->client != NULL && (!ask->answered || ask->status != STATUS_OK);
     if (!is_unanswered)
         running.lacks_majority = ask->answered && lacks_majority(buf_slice(&ask->reply));
     show_activity();
     if (is_unanswered) return;
     cli_asks_deinit(ask, 1);
-    cli_ask_node(&running.rpc, prompt->node.host, prompt->node.port, METHOD_NODE_STATUS, ask);
+    cli_call_begin(prompt->connection, &prompt->node, &cli_status_request, ask);
 }
 
 void prompt_progress_begin(const struct prompt *prompt) {
     running.prompt = prompt;
-    cli_progress_begin(prompt->env, "running", refresh, NULL);
+    cli_progress_begin(prompt->connection->env, "running", refresh, NULL);
 }
 
 void prompt_progress_add(size_t copied_bytes) {
@@ -68,6 +61,5 @@ void prompt_progress_add(size_t copied_bytes) {
 void prompt_progress_end(void) {
     cli_progress_end();
     cli_asks_deinit(&running.ask, 1);
-    if (running.metrics != NULL) metrics_free(running.metrics);
     memset(&running, 0, sizeof(running));
 }

@@ -86,3 +86,20 @@ void cli_progress_end(void) {
     progress.env = NULL;
     cli_progress_hide();
 }
+
+static void wake(void *arg) { env_stop(arg); }
+
+/* Every answer stops the loop, and so does every question that is withdrawn. */
+void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done) {
+    struct env_timer timer = {0};
+    env_timer_init(&timer, wake, env);
+    env_timer_start(env, &timer, env_now_ns(env) + duration_ns);
+    while (env_timer_started(&timer) && !*done)
+        env_run(env);
+    env_timer_stop(&timer);
+}
+
+void cli_pause(struct env *env, uint64_t duration_ns) {
+    const bool never = false;
+    cli_pause_until(env, duration_ns, &never);
+}

@@ -16,4 +16,9 @@ void cli_progress_set(const char *format, ...) PRINTF_LIKE(1, 2);
 void cli_progress_hide(void);
 void cli_progress_end(void);
 
+/* Runs the loop for that long. */
+void cli_pause(struct env *env, uint64_t duration_ns);
+/* The same, but only until somebody sets `*done` and stops the loop. */
+void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
+
 #endif

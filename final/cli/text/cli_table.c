@@ -3,13 +3,27 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli.h"
+#include "cli_table.h"
 #include "codec.h"
 #include "mem.h"
 
 void cli_table_init(struct cli_table *table, size_t columns) {
     *table = (struct cli_table){.columns = columns};
     table->right_aligned = mem_zalloc(columns * sizeof(bool));
+}
+
+void cli_table_init_named(struct cli_table *table, const char *const *names, size_t columns) {
+    cli_table_init(table, columns);
+    for (size_t c = 0; c < columns; c++)
+        cli_table_add(table, slice_of_string(names[c]));
+}
+
+void cli_table_print(struct cli_table *table) {
+    struct buf text = BUF_INIT;
+    cli_table_render(table, false, &text);
+    (void)fwrite(text.data, 1, text.len, stdout);
+    buf_deinit(&text);
+    cli_table_deinit(table);
 }
 
 void cli_table_deinit(struct cli_table *table) {

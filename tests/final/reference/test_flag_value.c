@@ -80,10 +80,10 @@ TEST("2.1", 0, a_list_of_hosts_yields_exactly_its_items) {
             if (has_port) buf_printf(&text, ":%u", ports[i]);
         }
         buf_append_byte(&text, 0);
-        struct cli_options options = {.host = (const char *)text.data, .port = 9001, .nodes = 3};
+        const char *list = (const char *)text.data;
         struct cli_endpoints nodes = {0};
-        assert_int_equal(is_valid, cli_endpoints_are_valid(options.host));
-        if (is_valid) cli_endpoints_candidates(&options, &nodes);
+        assert_int_equal(is_valid, cli_endpoints_are_valid(list));
+        if (is_valid) cli_endpoints_expand(list, 9001, 3, &nodes);
         assert_int_equal(is_valid ? count : 0, nodes.count);
         for (size_t i = 0; i < nodes.count; i++)
             assert(strcmp(names[i], nodes.items[i].host) == 0 && ports[i] == nodes.items[i].port);
