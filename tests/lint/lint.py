@@ -34,10 +34,16 @@ MANUAL_WORDS_MAX = 45400  # without the generated tables and the pages on earlie
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
 LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 720,
               "test_txn_prepare.c": 712, "test_sql_session.c": 740, "test_pg_server.c": 749}
-# Chapters whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
+# Directories whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
 FOLDER_ORDER = {
     "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
+    "final/cli": ". commands+sql+check+recover+migrate operations connection local text".split(),
 }
+# Each of these folders is one command, and so is each file of commands/. No command calls into another.
+COMMAND_FOLDERS = [f"final/cli/{name}" for name in "commands sql check recover migrate".split()]
+# Only connection/ and the probe of `cairn recover` set up connections to nodes.
+DIALS = re.compile(r"\b(rpc_context_init|env_dial|cairn_open|sql_client_connect|sql_client_dial)\s*\(")
+MAY_DIAL = ("final/cli/connection/", "final/cli/recover/recovery_probe.c")
 # These chapters reach those folders only through PLUGIN_API.
 PLUGINS = ("chapters/18-functions", "chapters/19-search")
 PLUGIN_HOSTS = [f"chapters/14-sql/{name}" for name in "session locks background ddl builds pg_catalog".split()]
@@ -160,14 +166,26 @@ def check_layers():
                     error(path, number, f'imports "{match.group(1)}", which no layer from here down has')
 
 
+def ranks(top, order):
+    return {os.path.normpath(f"{top}/{name}"): place for place, names in enumerate(order) for name in names.split("+")}
+
+
+def command_of(path):
+    """The file or folder of the command that a source belongs to; None for any other source."""
+    folder = os.path.dirname(path)
+    if folder not in COMMAND_FOLDERS:
+        return None
+    return path if folder == "final/cli/commands" else folder
+
+
 def check_folders():
-    """The folders of the chapters in FOLDER_ORDER include each other in that order only."""
+    """The folders of the directories in FOLDER_ORDER include each other in that order only."""
     for chapter, order in FOLDER_ORDER.items():
-        rank = {f"{chapter}/{name}": place for place, names in enumerate(order) for name in names.split("+")}
+        rank = ranks(chapter, order)
         home = {name: folder for folder in rank for name in headers_of(folder)}
         for path in LOOKED_AT:
             folder = os.path.dirname(path)
-            if not folder.startswith(chapter + "/"):
+            if not folder.startswith(chapter + "/") and folder not in rank:
                 continue
             if folder not in rank:
                 error(path, 1, f"{folder} has no place in FOLDER_ORDER of tests/lint/lint.py")
@@ -176,6 +194,8 @@ def check_folders():
                 match = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
                 if match and match.group(1) in home and rank[home[match.group(1)]] < rank[folder]:
                     error(path, number, f'"{match.group(1)}" is in {home[match.group(1)]}, a folder above this one')
+                if path.startswith("final/cli/") and not path.startswith(MAY_DIAL) and (call := DIALS.search(line)):
+                    error(path, number, f"{call[1]}(): a command reaches nodes through cli_connection.h")
 
 
 def check_plugins() -> None:
@@ -198,15 +218,18 @@ def check_plugins() -> None:
 def check_references():
     """Their objects keep that order too. Includes do not show a call of an upper folder that a lower header declares."""
     for chapter, order in FOLDER_ORDER.items():
-        rank = {f"{chapter}/{name}": place for place, names in enumerate(order) for name in names.split("+")}
+        rank = ranks(chapter, order)
         sources = {f"{os.environ.get('BUILD', 'build')}/obj/{path[:-1]}o": path for path in SOURCES
                    if path.endswith(".c") and os.path.dirname(path) in rank}
         listed = subprocess.check_output(["nm", "-APg", *sources], text=True) if sources else ""
         symbols = [(sources[file[:-1]], name, kind) for file, name, kind, *_ in map(str.split, listed.splitlines())]
-        home = {name: os.path.dirname(path) for path, name, kind in symbols if kind != "U"}
-        for path, name, kind in symbols:
-            if kind == "U" and name in home and rank[home[name]] < rank[os.path.dirname(path)]:
-                error(path, 1, f"refers to {name} in {home[name]}, a folder above this one")
+        home = {name: path for path, name, kind in symbols if kind != "U"}
+        for path, name in ((path, name) for path, name, kind in symbols if kind == "U" and name in home):
+            folder = os.path.dirname(home[name])
+            if rank[folder] < rank[os.path.dirname(path)]:
+                error(path, 1, f"refers to {name} in {folder}, a folder above this one")
+            elif command_of(path) and command_of(home[name]) not in (None, command_of(path)):
+                error(path, 1, f"refers to {name} of another command; move it to a lower folder")
 
 
 def check_jobs():
@@ -261,7 +284,8 @@ EXEMPT = {"malloc": ("lib/mem.c",), "calloc": ("lib/mem.c",), "realloc": ("lib/m
 # libcairn runs in other people's processes, without an env.
 EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", "socket"), ("final/client/client_socket.c",)))
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
-EXEMPT.update(time=("final/client/client_socket.c", "final/cli/commands/cli_cert.c"),
+EXEMPT.update(time=("final/client/client_socket.c", "final/cli/commands/cli_cert.c",
+                    "final/cli/local/cli_local_certs.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
 EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
