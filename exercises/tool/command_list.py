@@ -14,7 +14,7 @@ def help_of(*command: str) -> list[str]:
 def block() -> list[str]:
     """A section for each group and command. The flags that most commands share are listed once."""
     build(["cairn"])
-    shared = [line for line in help_of("status") if line.startswith("  --")]
+    shared = [line for line in help_of("kv", "get") if line.startswith("  --")]
     lines = ["## Connection flags", "", "```text", *shared, "```"]
     for line in help_of():
         if line.endswith(":"):

@@ -8,6 +8,7 @@
 /* A command's function, in the one member that has its type of options. */
 struct cli_handler {
     int (*plain)(struct cli_connection *);
+    int (*show)(struct cli_connection *, bool json);
     int (*start)(struct cli_connection *, const struct cli_start_options *);
     int (*sql)(struct cli_connection *, const struct cli_sql_options *);
     int (*feed)(struct cli_connection *, const struct cli_feed_options *);

@@ -42,13 +42,13 @@ int cli_kv_watch(struct cli_connection *connection, const struct cli_kv_options 
 
 /* ---- administration -------------------------------------------------------------------------- */
 
-int cli_status(struct cli_connection *connection);
-int cli_cluster_status(struct cli_connection *connection);
-int cli_cluster_settings(struct cli_connection *connection);
-int cli_cluster_level(struct cli_connection *connection);
-int cli_node_list(struct cli_connection *connection);
-int cli_region_list(struct cli_connection *connection);
-int cli_range_list(struct cli_connection *connection);
+int cli_status(struct cli_connection *connection, bool json);
+int cli_cluster_status(struct cli_connection *connection, bool json);
+int cli_cluster_settings(struct cli_connection *connection, bool json);
+int cli_cluster_level(struct cli_connection *connection, bool json);
+int cli_node_list(struct cli_connection *connection, bool json);
+int cli_region_list(struct cli_connection *connection, bool json);
+int cli_range_list(struct cli_connection *connection, bool json);
 
 struct cli_wait_options {
     unsigned wait_s;
@@ -93,7 +93,7 @@ int cli_range_move(struct cli_connection *connection, const struct cli_range_opt
 
 struct cli_backup_options {
     const char *path, *to, *from, *at, *database;
-    bool full;
+    bool full, json;
     int64_t ttl_s;
     unsigned wait_s;
 };
@@ -123,7 +123,7 @@ struct cli_cert_options {
     const char *certs, *output, *user;
     const char *const *hosts; /* ends with NULL */
     int64_t ttl_s;
-    bool force;
+    bool force, json;
 };
 int cli_cert_ca(const struct cli_cert_options *options);
 int cli_cert_node(const struct cli_cert_options *options);
@@ -133,7 +133,7 @@ int cli_cert_list(const struct cli_cert_options *options);
 struct cli_recover_options {
     const char *const *dirs; /* ends with NULL */
     const char *output;
-    bool force, even_if_alive;
+    bool force, even_if_alive, json;
 };
 int cli_recover(const struct cli_recover_options *options);
 

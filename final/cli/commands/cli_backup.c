@@ -6,6 +6,7 @@
 #include "calendar.h"
 #include "cli.h"
 #include "cli_admission.h"
+#include "cli_json.h"
 #include "cli_table.h"
 #include "co.h"
 #include "feature_level.h"
@@ -293,17 +294,22 @@ static enum status report_problems(const struct backup_series *series, struct er
                                   count);
 }
 
+/* Appends to `intervals` instead, unless that is NULL. */
 static void print_interval(const struct backup_command *command, hlc_timestamp first,
-                           hlc_timestamp last) {
+                           hlc_timestamp last, json_t *intervals) {
     if (first == 0) return;
-    if (first == last)
+    if (intervals != NULL)
+        json_array_append_new(intervals,
+                              json_pack("{ss ss}", "from", time_label(command, first).text, "to",
+                                        time_label(command, last).text));
+    else if (first == last)
         printf("restorable: %s\n", time_label(command, first).text);
     else
         printf("restorable: any time from %s to %s\n", time_label(command, first).text,
                time_label(command, last).text);
 }
 
-static void print_coverage(const struct backup_command *command) {
+static void print_coverage(const struct backup_command *command, json_t *intervals) {
     const struct backup_series *series = &command->series;
     hlc_timestamp first = 0, last = 0;
     bool has_chain = false;
@@ -313,12 +319,21 @@ static void print_coverage(const struct backup_command *command) {
                     (has_chain || backup_is_full(manifest));
         if (!has_chain) continue;
         if (backup_is_full(manifest) && manifest->upto != last) {
-            print_interval(command, first, last);
+            print_interval(command, first, last, intervals);
             first = manifest->upto;
         }
         last = manifest->upto;
     }
-    print_interval(command, first, last);
+    print_interval(command, first, last, intervals);
+}
+
+static json_t *file_json(const struct backup_command *command, const struct backup_file *file) {
+    const struct backup_manifest *manifest = &file->manifest;
+    return json_pack("{so ss ss sI sI sI}", "file", cli_json_text(strrchr(file->path, '/') + 1),
+                     "kind", kind_of(manifest), "as_of", time_label(command, manifest->upto).text,
+                     "versions", JSON_INT(manifest->version_count), "kv_keys",
+                     JSON_INT(manifest->etcd_key_count), "size_bytes",
+                     JSON_INT(manifest->size_bytes));
 }
 
 static enum status run_list(struct backup_command *command, struct error *error) {
@@ -326,6 +341,7 @@ static enum status run_list(struct backup_command *command, struct error *error)
     const struct backup_series *series = &command->series;
     struct cli_table table;
     TRY(open_series(command, error));
+    json_t *rows = json_array();
     cli_table_init_named(&table, columns, ARRAY_LEN(columns));
     for (size_t i = 0; i < ARRAY_LEN(columns); i++)
         table.right_aligned[i] = i >= 3;
@@ -338,10 +354,15 @@ static enum status run_list(struct backup_command *command, struct error *error)
         cli_table_printf(&table, "%" PRIu64, file->manifest.version_count);
         cli_table_printf(&table, "%" PRIu64, file->manifest.etcd_key_count);
         cli_table_printf(&table, "%s", size_label(file->manifest.size_bytes).text);
+        json_array_append_new(rows, file_json(command, file));
     }
-    cli_table_print(&table);
-    putchar('\n');
-    print_coverage(command);
+    bool json = command->options->json;
+    json_t *intervals = json_array();
+    if (json) print_coverage(command, intervals);
+    cli_json_print_either(json, json_pack("{so so}", "backups", rows, "restorable", intervals),
+                          &table);
+    if (!json) putchar('\n');
+    if (!json) print_coverage(command, NULL);
     return report_problems(series, error);
 }
 
@@ -355,7 +376,7 @@ static enum status run_verify(struct backup_command *command, struct error *erro
         clear_progress();
         if (status == STATUS_OK) printf("%s: ok\n", entry->file.path);
     }
-    print_coverage(command);
+    print_coverage(command, NULL);
     return report_problems(&command->series, error);
 }
 

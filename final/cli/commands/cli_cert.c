@@ -7,6 +7,7 @@
 
 #include "certificate.h"
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_process.h"
 #include "cli_table.h"
 #include "mem.h"
@@ -93,7 +94,7 @@ static int is_certificate(const struct dirent *entry) {
     return suffix != NULL && strcmp(suffix, ".crt") == 0;
 }
 
-static bool add_row(struct cli_table *table, const char *dir, const char *file) {
+static bool add_row(struct cli_table *table, json_t *rows, const char *dir, const char *file) {
     struct certificate_summary summary;
     struct error error;
     char *path = mem_printf("%s/%s", dir, file);
@@ -107,6 +108,16 @@ static bool add_row(struct cli_table *table, const char *dir, const char *file) 
     for (size_t i = 0; i < ARRAY_LEN(cells); i++)
         cli_table_add(table, slice_of_string(cells[i]));
     cli_table_add(table, buf_slice(&summary.hosts));
+    json_t *hosts = json_array();
+    char *rest;
+    buf_append_byte(&summary.hosts, '\0');
+    for (char *host = strtok_r((char *)summary.hosts.data, " ", &rest); host;
+         host = strtok_r(NULL, " ", &rest))
+        json_array_append_new(hosts, cli_json_text(host));
+    json_array_append_new(rows, json_pack("{so so so ss so}", "file", cli_json_text(file), "name",
+                                          cli_json_text(summary.name), "issuer",
+                                          cli_json_text(summary.issuer), "expires", summary.expires,
+                                          "hosts", hosts));
     buf_deinit(&summary.hosts);
     return true;
 }
@@ -120,12 +131,13 @@ int cli_cert_list(const struct cli_cert_options *options) {
         return 1;
     }
     struct cli_table table;
+    json_t *rows = json_array();
     cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (int i = 0; i < count; i++) {
-        if (!add_row(&table, dir_of(options), entries[i]->d_name)) status = 1;
+        if (!add_row(&table, rows, dir_of(options), entries[i]->d_name)) status = 1;
         free(entries[i]);
     }
     free(entries);
-    cli_table_print(&table);
+    cli_json_print_either(options->json, json_pack("{so}", "certificates", rows), &table);
     return status;
 }

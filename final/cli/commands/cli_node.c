@@ -6,6 +6,7 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_membership.h"
 #include "cli_progress.h"
 #include "cli_table.h"
@@ -57,10 +58,34 @@ static void print_verdict(const Cairn__NodeSummaries *all) {
     puts(all->may_be_old ? "; the system range does not answer, so this may be out of date" : "");
 }
 
-int cli_node_list(struct cli_connection *connection) {
+static void print_json(const Cairn__NodeSummaries *all) {
+    json_t *nodes = json_array();
+    for (size_t i = 0; i < all->n_nodes; i++) {
+        const Cairn__NodeSummary *node = all->nodes[i];
+        if (node->standing >= NODE_REMOVED) continue;
+        json_t *row = json_pack("{sI so so sb sI ss ss sb sI sI sI}", "node",
+                                JSON_INT(node->node_id), "address", cli_json_text(node->address),
+                                "locality", cli_json_text(node->locality), "up", node->alive,
+                                "silent_s", JSON_INT(node->silent_s), "storage",
+                                storage_state_name((enum storage_state)node->storage), "standing",
+                                node_standing_name((enum node_standing)node->standing), "gateway",
+                                node->gateway, "replicas", JSON_INT(node->replicas), "leads",
+                                JSON_INT(node->leaders), "size_bytes", JSON_INT(node->size_bytes));
+        json_array_append_new(nodes, row);
+    }
+    cli_json_print(json_pack("{so sI sI sI sb}", "nodes", nodes, "ranges", JSON_INT(all->ranges),
+                             "ranges_with_silent_replica",
+                             JSON_INT(all->ranges_with_silent_replica), "ranges_without_leader",
+                             JSON_INT(all->ranges_without_leader), "may_be_outdated",
+                             all->may_be_old));
+}
+
+int cli_node_list(struct cli_connection *connection, bool json) {
     const Cairn__NodeSummaries *all = NULL;
     enum status status = cli_fetch_members(connection, &all);
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && json) {
+        print_json(all);
+    } else if (status == STATUS_OK) {
         print_table(all);
         print_verdict(all);
     }

@@ -8,6 +8,7 @@
 
 #include "cairn_node.h"
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_key.h"
 #include "cli_progress.h"
 #include "cli_survey.h"
@@ -201,11 +202,8 @@ static int by_node(const void *a, const void *b) {
     return (first > second) - (first < second);
 }
 
-/* Sorted, so that ranges on the same nodes look the same. */
-static void add_nodes(struct cli_table *table, Cairn__RangeDescriptor *range) {
+static void add_nodes(struct cli_table *table, const Cairn__RangeDescriptor *range) {
     struct buf text = BUF_INIT;
-    if (range->n_replicas > 1)
-        qsort(range->replicas, range->n_replicas, sizeof(range->replicas[0]), by_node);
     for (size_t i = 0; i < range->n_replicas; i++)
         buf_printf(&text, "%s%" PRIu64, i > 0 ? "," : "", range->replicas[i]->node_id);
     cli_table_add(table, buf_slice(&text));
@@ -233,6 +231,25 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
                       &contents);
     cli_table_add(table, contents.len > 0 ? buf_slice(&contents) : SLICE_LITERAL("-"));
     buf_deinit(&contents);
+}
+
+static json_t *report_json(const Cairn__RangeReport *report, uint64_t leader,
+                           const Cairn__NamedSpans *names) {
+    const Cairn__RangeDescriptor *range = report->range;
+    struct buf contents = BUF_INIT;
+    json_t *nodes = json_array();
+    for (size_t i = 0; i < range->n_replicas; i++)
+        json_array_append_new(nodes, cli_json_id(range->replicas[i]->node_id));
+    range_names_print(names, rpc_slice(range->start), rpc_slice(range->end), &contents);
+    json_t *row =
+        json_pack("{sI so so so so so sI so}", "range", JSON_INT(range->id), "from",
+                  cli_json_key(rpc_slice(range->start)), "to", cli_json_key(rpc_slice(range->end)),
+                  "leader", cli_json_id(leader), "nodes", nodes, "size_bytes",
+                  report->size_is_guess ? json_null() : json_integer(JSON_INT(report->size_bytes)),
+                  "commands_per_s", JSON_INT(report->commands_per_s), "contents",
+                  cli_json_slice(buf_slice(&contents)));
+    buf_deinit(&contents);
+    return row;
 }
 
 /* Of the reports on one range the newest comes first, and of these its leader's. */
@@ -280,7 +297,7 @@ static const Cairn__NamedSpans *ask_for_names(struct cli_connection *connection,
 }
 
 static void print_reports(struct cli_connection *connection, const Cairn__RangeReports *reports,
-                          struct arena *arena) {
+                          struct arena *arena, bool json) {
     static const char *const header[] = {"range", "from", "to",   "leader",  "replicas",
                                          "nodes", "size", "load", "contents"};
     struct cli_table table;
@@ -290,16 +307,22 @@ static void print_reports(struct cli_connection *connection, const Cairn__RangeR
     qsort(reports->reports, reports->n_reports, sizeof(reports->reports[0]), by_start);
     const Cairn__NamedSpans *names = ask_for_names(connection, reports, arena);
     const Cairn__RangeDescriptor *shown = NULL;
+    json_t *rows = json_array();
     for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
-        if (shown && is_outdated_by(reports->reports[i]->range, shown)) continue;
-        add_report(&table, reports->reports[i],
-                   leader_of(reports->reports + i, reports->n_reports - i), names);
-        shown = reports->reports[i]->range;
+        Cairn__RangeDescriptor *range = reports->reports[i]->range;
+        if (shown && is_outdated_by(range, shown)) continue;
+        /* Sorted, so that ranges on the same nodes look the same. */
+        if (range->n_replicas > 1)
+            qsort(range->replicas, range->n_replicas, sizeof(range->replicas[0]), by_node);
+        uint64_t leader = leader_of(reports->reports + i, reports->n_reports - i);
+        add_report(&table, reports->reports[i], leader, names);
+        json_array_append_new(rows, report_json(reports->reports[i], leader, names));
+        shown = range;
     }
-    cli_table_print(&table);
+    cli_json_print_either(json, json_pack("{so}", "ranges", rows), &table);
 }
 
-int cli_range_list(struct cli_connection *connection) {
+int cli_range_list(struct cli_connection *connection, bool json) {
     struct buf reply = BUF_INIT;
     struct arena arena;
     arena_init(&arena, 0);
@@ -309,7 +332,7 @@ int cli_range_list(struct cli_connection *connection) {
         exit_status == 0 ? (Cairn__RangeReports *)rpc_unpack(&cairn__range_reports__descriptor,
                                                              buf_slice(&reply), &arena)
                          : NULL;
-    if (reports != NULL) print_reports(connection, reports, &arena);
+    if (reports != NULL) print_reports(connection, reports, &arena, json);
     arena_deinit(&arena);
     buf_deinit(&reply);
     return exit_status;

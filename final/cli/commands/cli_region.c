@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_membership.h"
 #include "cli_table.h"
 #include "level_service.h"
@@ -82,52 +83,71 @@ static void add_region(struct cli_table *table, const char *name, const struct r
     cli_table_printf(table, "%s", region_need(region, replicas_are_down));
 }
 
-static void print_regions(const Cairn__NodeSummaries *all,
-                          const struct cluster_settings *settings) {
+static json_t *region_json(const char *name, const struct region *region, const char *home,
+                           bool replicas_are_down) {
+    return json_pack("{so sb ss sI sI sI sI sb ss}", "region", cli_json_text(name), "home",
+                     name[0] != '\0' && strcmp(name, home) == 0, "state", region_state(region),
+                     "nodes_up", JSON_INT(region->up), "nodes", JSON_INT(region->count), "replicas",
+                     JSON_INT(region->replicas), "leads", JSON_INT(region->leaders), "leads_oracle",
+                     region->leads_clock, "needed_for_quorum",
+                     region_need(region, replicas_are_down));
+}
+
+static enum status fetch_settings(struct cli_connection *connection,
+                                  const Cairn__NodeSummaries **all,
+                                  struct cluster_settings *settings) {
+    TRY(cli_fetch_members(connection, all));
+    return cluster_settings_decode(rpc_slice((*all)->settings), settings, &connection->error);
+}
+
+static void warn_if_outdated(const Cairn__NodeSummaries *all) {
+    if (all->may_be_old) puts("the system range does not answer, so this may be out of date");
+}
+
+int cli_region_list(struct cli_connection *connection, bool json) {
     static const char *const header[] = {"region",   "state", "nodes up",
                                          "replicas", "leads", "needed for quorum"};
+    const Cairn__NodeSummaries *all = NULL;
+    struct cluster_settings settings;
     struct cli_table table;
+    if (cli_report(connection, fetch_settings(connection, &all, &settings)) != 0) return 1;
+    bool are_down = all->ranges_with_silent_replica > 0;
+    json_t *rows = json_array();
     cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (size_t i = 0; i < all->n_nodes; i++) {
         if (all->nodes[i]->standing == NODE_REMOVED) continue;
         struct locality locality = locality_of(all->nodes[i]);
         struct region region = summarize_region(all, locality.region);
-        if (region.nodes[0] == all->nodes[i]->node_id)
-            add_region(&table, locality.region, &region, settings->home_region,
-                       all->ranges_with_silent_replica > 0);
+        if (region.nodes[0] != all->nodes[i]->node_id) continue;
+        json_array_append_new(
+            rows, region_json(locality.region, &region, settings.home_region, are_down));
+        add_region(&table, locality.region, &region, settings.home_region, are_down);
     }
-    cli_table_print(&table);
-    if (all->ranges_with_silent_replica > 0)
-        puts("some replicas are down, so any other region may be needed for a quorum");
+    cli_json_print_either(
+        json, json_pack("{so sb}", "regions", rows, "may_be_outdated", all->may_be_old), &table);
+    if (json) return 0;
+    if (are_down) puts("some replicas are down, so any other region may be needed for a quorum");
+    warn_if_outdated(all);
+    return 0;
 }
 
-static void print_settings(const Cairn__NodeSummaries *all,
-                           const struct cluster_settings *settings) {
-    (void)all;
-    struct buf text = BUF_INIT;
-    cluster_settings_print(settings, &text);
-    fwrite(text.data, 1, text.len, stdout);
-    buf_deinit(&text);
-}
-
-static int show(struct cli_connection *connection,
-                void (*print)(const Cairn__NodeSummaries *, const struct cluster_settings *)) {
+int cli_cluster_settings(struct cli_connection *connection, bool json) {
     const Cairn__NodeSummaries *all = NULL;
     struct cluster_settings settings;
-    enum status status = cli_fetch_members(connection, &all);
-    if (status == STATUS_OK)
-        status = cluster_settings_decode(rpc_slice(all->settings), &settings, &connection->error);
-    if (status == STATUS_OK) {
-        print(all, &settings);
-        if (all->may_be_old) puts("the system range does not answer, so this may be out of date");
+    struct buf text = BUF_INIT;
+    if (cli_report(connection, fetch_settings(connection, &all, &settings)) != 0) return 1;
+    if (json) {
+        cli_json_print(
+            json_pack("{sI sI so sb}", "clock_bound_ms", JSON_INT(settings.clock_bound_ms),
+                      "election_timeout_ms", JSON_INT(settings.election_timeout_ms), "home_region",
+                      cli_json_text(settings.home_region), "may_be_outdated", all->may_be_old));
+        return 0;
     }
-    return cli_report(connection, status);
-}
-
-int cli_region_list(struct cli_connection *connection) { return show(connection, print_regions); }
-
-int cli_cluster_settings(struct cli_connection *connection) {
-    return show(connection, print_settings);
+    cluster_settings_print(&settings, &text);
+    (void)fwrite(text.data, 1, text.len, stdout);
+    buf_deinit(&text);
+    warn_if_outdated(all);
+    return 0;
 }
 
 /* ---- evacuate, resume ----------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_process.h"
 #include "cli_survey.h"
 #include "cli_table.h"
@@ -17,43 +18,43 @@
 /* ---- the table ------------------------------------------------------------------------------- */
 
 /* Ends the summary with the reason, if the group cannot commit writes. */
-static bool print_outage(const struct cli_group *group, size_t storage_nodes) {
+static bool print_outage(const struct cli_group *group, size_t storage_nodes, struct buf *out) {
     size_t quorum = group->voters / 2 + 1;
     if (group->voters_up < quorum && group->voters == storage_nodes)
-        printf("%zu are needed to read and write\n", quorum);
+        buf_printf(out, "%zu are needed to read and write\n", quorum);
     else if (group->voters_up < quorum)
-        printf("but only %zu of the %zu that hold group %" PRIu64 "\n", group->voters_up,
-               group->voters, group->id);
+        buf_printf(out, "but only %zu of the %zu that hold group %" PRIu64 "\n", group->voters_up,
+                   group->voters, group->id);
     else if (group->voters_syncing < quorum)
-        printf("but too few have a working disk to write\n");
+        buf_printf(out, "but too few have a working disk to write\n");
     else if (group->voters_storing < quorum || group->voters_leading == 0)
-        printf("but too few have the disk space to write\n");
+        buf_printf(out, "but too few have the disk space to write\n");
     else
         return false;
     return true;
 }
 
 /* Ends the summary with how many more nodes may fail. Returns whether every group can commit. */
-static bool print_margin(const struct cli_survey *seen) {
+static bool print_margin(const struct cli_survey *seen, struct buf *out) {
     for (size_t i = 0; i < seen->groups.count; i++) {
         const struct cli_group *group = &seen->groups.items[i];
         bool awaits_snapshot = group->voters == 0;
-        if (!awaits_snapshot && print_outage(group, seen->storage_nodes)) return false;
+        if (!awaits_snapshot && print_outage(group, seen->storage_nodes, out)) return false;
     }
     size_t may_fail = census_may_fail(seen->census);
     bool misses_groups = census_misses_groups(seen->census);
     if (seen->groups.count == 0)
-        printf("and none of them holds data\n");
+        buf_printf(out, "and none of them holds data\n");
     else if (misses_groups)
-        printf("but some ranges are on none of them\n");
+        buf_printf(out, "but some ranges are on none of them\n");
     else if (may_fail == 0)
-        printf("no other may fail\n");
+        buf_printf(out, "no other may fail\n");
     else
-        printf("%zu more may fail\n", may_fail);
+        buf_printf(out, "%zu more may fail\n", may_fail);
     return !misses_groups;
 }
 
-static void print_stuck_replicas(const struct census *census, uint64_t node_id) {
+static void print_stuck_replicas(const struct census *census, uint64_t node_id, struct buf *out) {
     const struct census_range *group;
     size_t stuck = 0;
     for (size_t g = 0; (group = census_group_at(census, g)) != NULL; g++) {
@@ -64,18 +65,18 @@ static void print_stuck_replicas(const struct census *census, uint64_t node_id) 
         }
     }
     if (stuck > 0)
-        printf("node %" PRIu64 " does not keep up with the leader in %zu group%s\n", node_id, stuck,
-               stuck == 1 ? "" : "s");
+        buf_printf(out, "node %" PRIu64 " does not keep up with the leader in %zu group%s\n",
+                   node_id, stuck, stuck == 1 ? "" : "s");
 }
 
-static void print_storage_trouble(const NodeStatus *status) {
+static void print_storage_trouble(const NodeStatus *status, struct buf *out) {
     if (status->storage == STORAGE_LOW || status->storage == STORAGE_FULL)
-        printf("node %" PRIu64 " cannot %s: only %.1f MiB of its disk are free\n", status->node_id,
-               status->storage == STORAGE_FULL ? "write" : "lead",
-               (double)status->disk_free_bytes / (1024.0 * 1024.0));
+        buf_printf(out, "node %" PRIu64 " cannot %s: only %.1f MiB of its disk are free\n",
+                   status->node_id, status->storage == STORAGE_FULL ? "write" : "lead",
+                   (double)status->disk_free_bytes / (1024.0 * 1024.0));
     if (status->damage[0] != '\0')
-        printf("node %" PRIu64 " is damaged, run cairn check: %s\n", status->node_id,
-               status->damage);
+        buf_printf(out, "node %" PRIu64 " is damaged, run cairn check: %s\n", status->node_id,
+                   status->damage);
 }
 
 static bool is_among(const char *text, char *const *texts, size_t count) {
@@ -84,17 +85,18 @@ static bool is_among(const char *text, char *const *texts, size_t count) {
     return false;
 }
 
-static void print_warnings(const struct cli_nodes *cluster, struct cli_survey *seen) {
+static void print_warnings(const struct cli_nodes *cluster, struct cli_survey *seen,
+                           struct buf *out) {
     char **printed = NULL, **warnings;
     size_t printed_count = 0;
     for (size_t i = 0; i < cluster->count; i++) {
         if (seen->status[i] == NULL) continue;
-        print_storage_trouble(seen->status[i]);
-        print_stuck_replicas(seen->census, cluster->items[i].id);
+        print_storage_trouble(seen->status[i], out);
+        print_stuck_replicas(seen->census, cluster->items[i].id, out);
         size_t count = node_warnings(seen->status[i], &seen->arena, &warnings);
         for (size_t k = 0; k < count; k++) {
             if (is_among(warnings[k], printed, printed_count)) continue;
-            puts(warnings[k]);
+            buf_printf(out, "%s\n", warnings[k]);
             ARENA_GROW(&seen->arena, printed, printed_count);
             printed[printed_count++] = warnings[k];
         }
@@ -163,54 +165,141 @@ static void print_table(const struct cli_nodes *cluster, const struct cli_survey
     cli_table_print(&table);
 }
 
-/* Returns whether every group can commit. */
-static bool print_survey(struct cli_survey *seen) {
-    printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", seen->cluster.cluster_id, seen->up,
-           seen->storage_nodes);
-    bool has_quorum = print_margin(seen);
-    if (seen->groups.count > 0) cli_groups_print_verdict(&seen->groups);
-    if (seen->gateways > 0) printf("%zu of %zu gateways up\n", seen->gateways_up, seen->gateways);
-    print_warnings(&seen->cluster, seen);
-    print_table(&seen->cluster, seen);
-    putchar('\n');
-    if (seen->groups.count > 0) cli_groups_print_table(&seen->groups);
+/* Appends the lines above the tables. Returns whether every group can commit. */
+static bool summarize(struct cli_survey *seen, struct buf *out) {
+    if (seen->cluster.cluster_id == 0) {
+        buf_printf(out, "the cluster is not formed yet: nodes wait for each other\n");
+        return false;
+    }
+    buf_printf(out, "cluster %016" PRIx64 ": %zu of %zu nodes up, ", seen->cluster.cluster_id,
+               seen->up, seen->storage_nodes);
+    bool has_quorum = print_margin(seen, out);
+    if (seen->groups.count > 0) cli_groups_print_verdict(&seen->groups, out);
+    if (seen->gateways > 0)
+        buf_printf(out, "%zu of %zu gateways up\n", seen->gateways_up, seen->gateways);
+    print_warnings(&seen->cluster, seen, out);
     return has_quorum;
 }
 
-int cli_status(struct cli_connection *connection) {
+static void print_survey(const struct cli_survey *seen, struct slice summary) {
+    fwrite(summary.data, 1, summary.len, stdout);
+    if (seen->cluster.cluster_id == 0) return;
+    print_table(&seen->cluster, seen);
+    putchar('\n');
+    if (seen->groups.count > 0) cli_groups_print_table(&seen->groups);
+}
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+static json_t *node_json(const struct cli_node *node, const NodeStatus *status,
+                         const struct cli_share *share) {
+    bool has_joined = status != NULL && status->cluster_id != 0;
+    const char *state = has_joined ? state_of(status) : status == NULL ? "down" : "starting";
+    json_t *row = json_pack("{sI so sb ss}", "node", JSON_INT(node->id), "address",
+                            cli_json_text(node->address), "gateway", node->gateway, "state", state);
+    if (has_joined)
+        json_object_update_new(
+            row, json_pack("{sI sI sI sI sI sI}", "uptime_ms", JSON_INT(status->uptime_ms),
+                           "clients", JSON_INT(status->sql_clients), "replicas",
+                           JSON_INT(share->replicas), "leads", JSON_INT(share->leads), "lag",
+                           JSON_INT(share->lag), "log_bytes", JSON_INT(status->log_bytes)));
+    return row;
+}
+
+static json_t *group_json(const struct cli_group *group) {
+    return json_pack("{sI sb so sI sI sI sI sI}", "range", JSON_INT(group->id), "oracle",
+                     group->id == CAIRN_CLOCK_GROUP, "leader", cli_json_id(group->leader),
+                     "replicas_up", JSON_INT(group->voters_up), "replicas", JSON_INT(group->voters),
+                     "term", JSON_INT(group->term), "commit", JSON_INT(group->commit), "lag",
+                     JSON_INT(group->lag));
+}
+
+static json_t *survey_json(const struct cli_survey *seen, struct slice summary, bool has_quorum) {
+    json_t *nodes = json_array(), *groups = json_array();
+    for (size_t i = 0; seen->status != NULL && i < seen->cluster.count; i++)
+        json_array_append_new(
+            nodes, node_json(&seen->cluster.items[i], seen->status[i], &seen->groups.shares[i]));
+    for (size_t i = 0; i < seen->groups.count; i++)
+        json_array_append_new(groups, group_json(&seen->groups.items[i]));
+    return json_pack("{so sb sI so so so}", "cluster",
+                     json_sprintf("%016" PRIx64, seen->cluster.cluster_id), "has_quorum",
+                     has_quorum, "may_fail",
+                     JSON_INT(has_quorum ? census_may_fail(seen->census) : 0), "summary",
+                     cli_json_slice(summary), "nodes", nodes, "ranges", groups);
+}
+
+/* ---- commands -------------------------------------------------------------------------------- */
+
+/* Adds to `object` instead of printing, unless that is NULL. Returns the exit status. */
+static int show_status(struct cli_connection *connection, json_t *object) {
     struct cli_survey seen;
-    bool has_quorum = false;
+    struct buf summary = BUF_INIT;
     enum status status = cli_survey_take(connection, &seen);
-    if (status == STATUS_OK && seen.cluster.cluster_id == 0)
-        printf("the cluster is not formed yet: nodes wait for each other\n");
+    bool has_quorum = status == STATUS_OK && summarize(&seen, &summary);
+    if (status == STATUS_OK && object != NULL)
+        json_object_update_new(object, survey_json(&seen, buf_slice(&summary), has_quorum));
     else if (status == STATUS_OK)
-        has_quorum = print_survey(&seen);
+        print_survey(&seen, buf_slice(&summary));
+    buf_deinit(&summary);
     cli_survey_deinit(&seen);
     return cli_report(connection, status) == 0 && has_quorum ? 0 : 1;
 }
 
-int cli_cluster_status(struct cli_connection *connection) {
+int cli_status(struct cli_connection *connection, bool json) {
+    json_t *object = json ? json_object() : NULL;
+    int exit_status = show_status(connection, object);
+    if (json_object_size(object) > 0)
+        cli_json_print(object);
+    else
+        json_decref(object);
+    return exit_status;
+}
+
+enum process { RUNNING, UNMANAGED, REMOVED, UNKNOWN, STOPPED };
+static const struct {
+    const char *name, *text;
+} processes[] = {[RUNNING] = {"running", "runs"},
+                 [UNMANAGED] = {"unmanaged", "runs, but cairn cannot stop or restart it from here"},
+                 [REMOVED] = {"removed", "was removed from the cluster"},
+                 [UNKNOWN] = {"unknown", "may be running; this user cannot tell"},
+                 [STOPPED] = {"stopped", "does not run"}};
+
+/* Appends to `rows` instead of printing, unless that is NULL. */
+static enum process show_process(const struct cli_dir *dir, unsigned node, json_t *rows) {
+    pid_t pid = cli_process_pid(dir, node);
+    unsigned id = cli_process_id(dir, node), port = dir->port + node - 1;
+    bool is_gateway = cli_process_is_gateway(dir, node);
+    enum process state = STOPPED;
+    if (cli_process_runs(dir, node) || pid > 0)
+        state = pid > 0 ? RUNNING : UNMANAGED;
+    else if (cli_process_is_removed(dir, node))
+        state = REMOVED;
+    else if (cli_process_state(dir, node) == CLI_PROCESS_UNKNOWN)
+        state = UNKNOWN;
+    if (rows != NULL)
+        json_array_append_new(rows,
+                              json_pack("{sI ss so sI sb}", "node", JSON_INT(id), "state",
+                                        processes[state].name, "pid", cli_json_id((uint64_t)pid),
+                                        "port", JSON_INT(port), "gateway", is_gateway));
+    else if (state == RUNNING)
+        printf("node %u runs, pid %ld, port %u%s\n", id, (long)pid, port,
+               is_gateway ? ", as a gateway" : "");
+    else
+        printf("node %u %s\n", id, processes[state].text);
+    return state;
+}
+
+int cli_cluster_status(struct cli_connection *connection, bool json) {
     const struct cli_dir *dir = &connection->target.dir;
+    json_t *rows = json ? json_array() : NULL;
+    json_t *object = json ? json_pack("{so}", "processes", rows) : NULL;
     unsigned up = 0, down = 0;
     for (unsigned node = 1; node <= dir->nodes; node++) {
-        pid_t pid = cli_process_pid(dir, node);
-        if (pid > 0) {
-            up++;
-            printf("node %u runs, pid %ld, port %u%s\n", cli_process_id(dir, node), (long)pid,
-                   dir->port + node - 1, cli_process_is_gateway(dir, node) ? ", as a gateway" : "");
-        } else if (cli_process_runs(dir, node)) {
-            up++;
-            printf("node %u runs, but cairn cannot stop or restart it from here\n",
-                   cli_process_id(dir, node));
-        } else if (cli_process_is_removed(dir, node)) {
-            printf("node %u was removed from the cluster\n", cli_process_id(dir, node));
-        } else {
-            down++;
-            bool is_unknown = cli_process_state(dir, node) == CLI_PROCESS_UNKNOWN;
-            printf("node %u %s\n", cli_process_id(dir, node),
-                   is_unknown ? "may be running; this user cannot tell" : "does not run");
-        }
+        enum process state = show_process(dir, node, rows);
+        up += state == RUNNING || state == UNMANAGED;
+        down += state == UNKNOWN || state == STOPPED;
     }
-    if (up == 0) return 1;
-    return cli_status(connection) == 0 && down == 0 ? 0 : 1;
+    bool is_healthy = up > 0 && show_status(connection, object) == 0 && down == 0;
+    if (json) cli_json_print(object);
+    return is_healthy ? 0 : 1;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli.h"
+#include "cli_json.h"
 #include "cli_progress.h"
 #include "cli_table.h"
 #include "level_service.h"
@@ -19,6 +20,7 @@ struct upgrade_node {
     uint64_t id;
     const char *address;
     Cairn__LevelStatus levels;
+    bool answers;
 };
 
 struct upgrade {
@@ -95,29 +97,52 @@ static enum status require_quorum(struct upgrade *upgrade) {
 
 /* ---- cairn cluster level -------------------------------------------------------------------- */
 
-static enum status show_levels(struct upgrade *upgrade) {
+static void print_table(const struct upgrade *upgrade) {
     static const char *const header[] = {"node", "address", "supported", "format", "active"};
     struct cli_table table;
-    enum status status = STATUS_OK;
     cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (size_t i = 0; i < ARRAY_LEN(header); i++)
         table.right_aligned[i] = i != 1;
     for (size_t k = 0; k < upgrade->node_count; k++) {
-        struct upgrade_node *node = &upgrade->nodes[k];
-        bool answered = fetch_levels(upgrade, node, NULL) == STATUS_OK;
+        const struct upgrade_node *node = &upgrade->nodes[k];
         const uint32_t levels[] = {node->levels.supported, node->levels.format,
                                    node->levels.active};
         cli_table_printf(&table, "%" PRIu64, node->id);
         cli_table_printf(&table, "%s", node->address);
         for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
-            if (answered)
+            if (node->answers)
                 cli_table_printf(&table, "%" PRIu32, levels[i]);
             else
                 cli_table_printf(&table, "?");
         }
-        if (!answered) status = STATUS_UNAVAILABLE;
     }
     cli_table_print(&table);
+}
+
+static void print_json(const struct upgrade *upgrade) {
+    json_t *rows = json_array();
+    for (size_t k = 0; k < upgrade->node_count; k++) {
+        const struct upgrade_node *node = &upgrade->nodes[k];
+        json_t *row = json_pack("{sI so sb}", "node", JSON_INT(node->id), "address",
+                                cli_json_text(node->address), "up", node->answers);
+        if (node->answers)
+            json_object_update_new(row, json_pack("{sI sI sI}", "supported",
+                                                  JSON_INT(node->levels.supported), "format",
+                                                  JSON_INT(node->levels.format), "active",
+                                                  JSON_INT(node->levels.active)));
+        json_array_append_new(rows, row);
+    }
+    cli_json_print(json_pack("{so}", "nodes", rows));
+}
+
+static enum status show_levels(struct upgrade *upgrade, bool json) {
+    enum status status = STATUS_OK;
+    for (size_t k = 0; k < upgrade->node_count; k++) {
+        struct upgrade_node *node = &upgrade->nodes[k];
+        node->answers = fetch_levels(upgrade, node, NULL) == STATUS_OK;
+        if (!node->answers) status = STATUS_UNAVAILABLE;
+    }
+    (json ? print_json : print_table)(upgrade);
     if (status != STATUS_OK) return error_set(upgrade->error, status, "not every node answers");
     return require_quorum(upgrade);
 }
@@ -201,10 +226,10 @@ static enum status upgrade_cluster(struct upgrade *upgrade) {
     return STATUS_OK;
 }
 
-int cli_cluster_level(struct cli_connection *connection) {
+int cli_cluster_level(struct cli_connection *connection, bool json) {
     struct upgrade upgrade = {.connection = connection, .error = &connection->error};
     enum status status = fetch_members(&upgrade);
-    return cli_report(connection, status == STATUS_OK ? show_levels(&upgrade) : status);
+    return cli_report(connection, status == STATUS_OK ? show_levels(&upgrade, json) : status);
 }
 
 /* With a mistyped --dir, the default port would lead to some other cluster. */

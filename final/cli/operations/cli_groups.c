@@ -98,7 +98,7 @@ struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count
 
 /* ---- printing ------------------------------------------------------------------------------- */
 
-void cli_groups_print_verdict(const struct cli_groups *groups) {
+void cli_groups_print_verdict(const struct cli_groups *groups, struct buf *out) {
     const struct cli_group *clock = NULL;
     size_t ranges = 0, leaderless = 0, short_handed = 0;
     for (size_t i = 0; i < groups->count; i++) {
@@ -111,9 +111,9 @@ void cli_groups_print_verdict(const struct cli_groups *groups) {
         leaderless += group->leader == 0;
         short_handed += group->voters_up < group->voters;
     }
-    printf("%zu range%s: %zu without a leader, %zu with too few replicas up%s\n", ranges,
-           ranges == 1 ? "" : "s", leaderless, short_handed,
-           clock && clock->leader != 0 ? "" : "; the timestamp oracle has no leader");
+    buf_printf(out, "%zu range%s: %zu without a leader, %zu with too few replicas up%s\n", ranges,
+               ranges == 1 ? "" : "s", leaderless, short_handed,
+               clock && clock->leader != 0 ? "" : "; the timestamp oracle has no leader");
 }
 
 static void add_row(struct cli_table *table, const struct cli_group *group) {

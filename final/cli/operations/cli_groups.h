@@ -5,6 +5,7 @@
 #define CAIRN_CLI_GROUPS_H
 
 #include "arena.h"
+#include "buf.h"
 #include "node_status.pb-c.h"
 
 struct cli_group {
@@ -35,8 +36,8 @@ struct cli_groups {
 /* nodes[i] is NULL if that node has not answered. The result lies in the arena. */
 struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count,
                                     struct arena *arena);
-/* One line: how many ranges there are, and how many of them are in trouble. */
-void cli_groups_print_verdict(const struct cli_groups *groups);
+/* Appends one line: how many ranges there are, and how many of them are in trouble. */
+void cli_groups_print_verdict(const struct cli_groups *groups, struct buf *out);
 /* A row for each group. */
 void cli_groups_print_table(const struct cli_groups *groups);
 
