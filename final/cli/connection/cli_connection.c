@@ -77,6 +77,7 @@ enum status cli_call(struct cli_connection *connection, const struct cli_endpoin
     struct cli_ask ask;
     cli_call_begin(connection, node, request, &ask);
     enum status status = cli_ask_await(&ask, &connection->error);
+    connection->error.status = status;
     *reply =
         (struct cli_reply){.payload = arena_dup_slice(&connection->arena, buf_slice(&ask.reply))};
     if (status == STATUS_OK && request->reply_type != NULL)

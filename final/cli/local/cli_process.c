@@ -62,8 +62,10 @@ bool cli_process_any_runs(const struct cli_dir *dir) {
 }
 
 bool cli_process_any_is_unknown(const struct cli_dir *dir) {
+    char path[CLI_PATH_BYTES];
     for (unsigned node = 1; node <= CLI_NODES_MAX; node++)
-        if (test_lock(dir, node, "/LOCK") == UNREADABLE) return !cli_process_any_runs(dir);
+        if (access(cli_record_path(dir, node, "/LOCK", path), R_OK) != 0 && errno == EACCES)
+            return !cli_process_any_runs(dir);
     return false;
 }
 
@@ -90,10 +92,12 @@ static bool may_have_open(long pid, const char *path) {
 static enum cli_process_state identify(const struct cli_dir *dir, unsigned node, long *pid) {
     char path[CLI_PATH_BYTES];
     bool holds_pid_file = test_lock(dir, node, ".pid") == LOCKED;
-    enum lock_state data = test_lock(dir, node, "/LOCK");
+    long recorded = cli_record_read(dir, node, ".pid");
+    /* A node that is starting would fail if it found LOCK taken, even by this test. */
+    enum lock_state data =
+        holds_pid_file && recorded > 0 ? UNLOCKED : test_lock(dir, node, "/LOCK");
     if (!holds_pid_file && data != LOCKED)
         return data == UNREADABLE ? CLI_PROCESS_UNKNOWN : CLI_PROCESS_STOPPED;
-    long recorded = cli_record_read(dir, node, ".pid");
     long holder = data == LOCKED ? cli_record_read(dir, node, "/LOCK") : 0;
     bool is_managed = holds_pid_file || holder == recorded || holder == 0;
     *pid = is_managed && recorded > 0 ? recorded : holder;

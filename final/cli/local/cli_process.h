@@ -1,8 +1,8 @@
 /* cli_process.h - the nodes of a cluster on this machine, as processes.
  *
- * Node k keeps its data in DIR/nk and its output in
- * DIR/nk.log; cli_records.h lists its other files. It has the ID k, unless it has joined again with
- * an empty directory or found k taken. Whatever fails says why on stderr. */
+ * Node k keeps its data in DIR/nk and its output in DIR/nk.log; cli_records.h lists its other
+ * files. It has the ID k, unless it has joined again with an empty directory or found k taken.
+ * Whatever fails says why on stderr. */
 #ifndef CAIRN_CLI_PROCESS_H
 #define CAIRN_CLI_PROCESS_H
 
