@@ -33,8 +33,8 @@ $(B)/obj/%/sql_zones.o: OBJECT_FLAGS := $(if $(ZONES_DIRECTORY),-DZONES_DIRECTOR
 
 .PHONY: deps doctor
 
-## build | make deps | install the libraries of all chapters, and psql, gdb and git
-TOOLS.deps := $(wildcard tests/sql/deps exercises/tool/*-deps)
+## build | make deps | install the libraries of all chapters, and psql, pgbench, gdb and git
+TOOLS.deps := $(wildcard tests/sql/deps tests/lessons/deps exercises/tool/*-deps)
 deps:
 	@$(INSTALL_DEPS) $(ALL_DEPS)
 

@@ -8,7 +8,8 @@ refuse() {
 }
 
 # For MINE: exercises/tool links the learner's functions into the program, and prints assignments that say how to
-# start it. Those of a cluster set BIN, DIR, ENGINE and NODES; those of a node set NODE_PROGRAM, DATA and ARGS.
+# start it. Those of a cluster set BIN, DIR, ENGINE and NODES; those of a node set NODE_PROGRAM, DATA and ARGS,
+# and for `make run` also CAIRN_CALLS (call_counts.h).
 link_learners_code() {
     command -v python3 >/dev/null || sh lib/make/deps.sh install lib/deps >&2 || exit 1
     assignments=$(python3 -B exercises/tool "$@" MINE="$MINE") || exit 1
@@ -19,6 +20,9 @@ link_learners_code() {
 cluster() {
     BIN=$1 DIR=$2
     [ -z "$MINE" ] || link_learners_code run ENGINE="$ENGINE" ${DIR:+"DIR=$DIR"}
+    if grep -qs PLAIN=1 "$DIR/chapter"; then
+        refuse "make run: $DIR holds the data of $(cat -- "$DIR/chapter"); choose another DIR"
+    fi
     exec final/cli/run-cluster "$BIN/cairn" "$DIR" \
         ${PORT:+"--port=$PORT"} ${NODES:+"--nodes=$NODES"} ${ENGINE:+"--engine=$ENGINE"}
 }
@@ -40,7 +44,8 @@ chapter() {
     esac
     dir=${dir:-$parent/run/$number${plain:+-plain}}
     NODE_PROGRAM=$CAIRN_BUILD/$chapter/node
-    [ -z "$MINE" ] || link_learners_code node CH="$chapter" ARGS=--data DIR="$dir"
+    [ -z "$MINE" ] || link_learners_code node CH="$chapter" ARGS=--data DIR="$dir" PLAIN="$plain"
+    export CAIRN_CALLS
     exec chapters/run "$chapter" "$NODE_PROGRAM" "$dir" "$port" "$ENGINE" ${plain:+"$plain"}
 }
 

@@ -1,4 +1,5 @@
 /* wiring.c - the database after this chapter: a prompt and a kvstore in one process. */
+#include "call_counts.h"
 #include "kvstore.h"
 #include "shell.h"
 #include "wal_dump.h"
@@ -41,7 +42,10 @@ static enum status run(struct error *error) {
     return STATUS_OK;
 }
 
+static const struct shell_layer call_counts_layer = {.commands = call_count_commands};
+
 const struct shell_layer wal_layer = {
+    .below = &call_counts_layer,
     .title = "01: data survives a crash",
     .commands = key_commands,
     .keys = &local_keys,

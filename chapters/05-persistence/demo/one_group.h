@@ -1,6 +1,6 @@
 /* one_group.h - the cluster of 04-raft, made durable by plain_replica.h.
  *
- * `make node CH=05 ARGS=--one-group` starts its prompt and its three servers. */
+ * `make run CH=05 PLAIN=1` starts its prompt and its three servers. */
 #ifndef CAIRN_ONE_GROUP_H
 #define CAIRN_ONE_GROUP_H
 

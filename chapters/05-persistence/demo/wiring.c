@@ -7,6 +7,7 @@
 #include "replicated_kv.h"
 
 static void server_flags(unsigned node, const char **flags) {
+    if (shell.is_plain) *flags++ = "--plain";
     flags[0] = "--serve";
     flags[1] = arena_printf(&shell.arena, "--node-id=%u", node);
     flags[2] = arena_printf(&shell.arena, "--join=%s", launcher_addresses());

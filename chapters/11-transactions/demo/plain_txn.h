@@ -1,5 +1,5 @@
 /* plain_txn.h - a serializable transaction in its plainest form: a snapshot, a read set and a write
- * buffer. `begin plain` runs it at the prompt. The database itself uses txn.h.
+ * buffer. `make run PLAIN=1` runs on it. The full database uses txn.h.
  *
  * Invariants
  *  1. Every read from the database uses the snapshot that was taken when the transaction began.

@@ -21,6 +21,7 @@ void plain_scan_only(struct plain_operator *scan, const struct sql_datum *primar
     buf_clear(&db->key);
     (void)!put_prefix_end(&db->key, span->start);
     span->end = arena_dup_slice(db->arena, buf_slice(&db->key));
+    if (primary_key != NULL) plain_span_of_key(span, db->arena);
     scan->scan = (struct plain_table_scan){.txn = db->txn, .spans = span, .span_count = 1};
 }
 
@@ -53,8 +54,16 @@ struct plain_operator *plain_new_filter(struct plain_operator *input, struct pla
     return new_operator(input->db, filter);
 }
 
+/* A join may produce rows for a long time without a read, and Raft shares this thread. */
+static enum status yield_and_join(struct plain_operator *op, bool *found, struct error *error) {
+    struct pace *pace = arena_pace(op->db->arena);
+    if (!pace_step(pace, op->scope.count))
+        return error_set(error, pace->status, "%s", status_text(pace->status));
+    return plain_join_next(op, found, error);
+}
+
 struct plain_operator *plain_new_join(struct plain_operator *left, struct plain_operator *right) {
-    struct plain_operator join = {.next = plain_join_next, .input = left, .right = right};
+    struct plain_operator join = {.next = yield_and_join, .input = left, .right = right};
     size_t width = left->scope.count;
     join.buckets = ARENA_ARRAY(left->db->arena, struct plain_row_list *, PLAIN_BUCKETS);
     join.scope = new_scope(left->db, width + right->scope.count);

@@ -20,6 +20,7 @@ static enum status scan_open(void *context, const struct sql_plan_scan *plan,
     for (size_t i = 0; i < span_count; i++) {
         const struct sql_span *span = &spans[plan->reverse ? span_count - 1 - i : i];
         struct txn_scan keys = sql_source_encode_span(&source->arena, plan, span);
+        if (span->prefix_count == 1) plain_span_of_key(&keys, &source->arena);
         keys.savepoint = &statement->start;
         if (slice_compare(keys.start, keys.end) < 0) encoded[source->scan.span_count++] = keys;
     }

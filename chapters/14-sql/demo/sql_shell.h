@@ -14,6 +14,8 @@ extern const struct prompt_command sql_shell_commands[];
 
 /* The plug-ins of the prompt and the servers. A later chapter sets them before shell_main. */
 extern const struct sql_plugin *sql_shell_plugins[SQL_PLUGINS_MAX];
+/* Lists those in a server's options, and with PLAIN=1 also plain_sql_plugin. */
+void sql_shell_add_plugins(struct sql_server_options *options);
 
 /* A layer's open_client, intercept and on_error. */
 void sql_shell_open(void);

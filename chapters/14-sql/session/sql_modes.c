@@ -107,7 +107,10 @@ void sql_modes_advise(const struct sql_context *context, struct sql_modes modes,
                    "with LOCK TABLE ... IN EXCLUSIVE MODE, or use smaller transactions.");
         return;
     }
-    if (modes.isolation != AST_ISOLATION_DEFAULT) return;
+    /* The default may have been set since `modes` were copied. */
+    if (modes.isolation != AST_ISOLATION_DEFAULT ||
+        context->default_modes.isolation == AST_SERIALIZABLE)
+        return;
     struct arena arena = {0};
     const char *target =
         feature_enabled(context->server->options.features, FEATURE_LEVEL_7)
