@@ -235,7 +235,8 @@ def block_opening(page, _):
         following = link_to(Page(route.next_on_route(page.path).path), page)
         lines += ["", f"**This chapter is optional.** The short route continues with {following}."]
     subject = subject_of_chapter(number)
-    if number == next(each for each in subject.chapters if each in ROUTE and each != "00"):
+    is_first = number == next(each for each in subject.chapters if each in ROUTE and each != "00")
+    if is_first and not any("exercises/project/" in line for _, line in page.prose):  # one mention is enough
         lines += ["", other_way(subject.stage or subject.optional_stage, page)]
     return lines
 
