@@ -18,7 +18,7 @@ ifeq ($(RUN_NAME),)
   RUN_DIR      := $(if $(MINE),$(call from_command_line,DIR),$(DIR))
   RUN_ARGUMENTS = cluster "$(BIN)" "$(call data_path,$(RUN_DIR))"
 else
-  # make run CH=NN, or PLAIN=1, which ends with chapter 15.
+  # make run CH=NN, or PLAIN=1, which without CH is 15-postgres.
   # An optional chapter that adds no layer runs the node of an earlier one.
   RUNS.06      := 05
   RUNS.07      := 05
