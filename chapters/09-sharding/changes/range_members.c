@@ -58,6 +58,7 @@ enum status range_members_evaluate(struct evaluation *evaluation, struct error *
     descriptor.epoch++;
     range_become(evaluation, &descriptor, 1);
     evaluation_set_members(evaluation, wanted);
+    evaluation->makes_room = true; /* a replica must be able to leave a full disk */
     return STATUS_OK;
 }
 

@@ -245,6 +245,7 @@ static enum status change_declare(struct evaluation *evaluation, struct error *e
 
 /* It is written even if it is the same as before: that shows that this node still leads. */
 static enum status answer_with_row(struct evaluation *evaluation, const struct node_row *row) {
+    evaluation->makes_room = true; /* nodes must be able to replace those whose disks are full */
     put_row(row, evaluation->batch);
     node_row_encode(row, evaluation->reply);
     return STATUS_OK;

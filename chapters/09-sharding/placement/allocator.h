@@ -50,6 +50,7 @@ struct allocator_node {
     uint64_t silent_ns;                  /* for how long it has not been alive */
     uint64_t capacity_bytes, used_bytes; /* of its disk; capacity 0: not known */
     bool has_broken_link;                /* the clients of some node could not use what it leads */
+    bool lacks_space;                    /* it is draining only because its disk refuses writes */
 };
 
 struct allocator_replica {

@@ -187,6 +187,10 @@ static struct draft_node *most_burdened(const struct draft *draft, const bool *d
 
 static void even_size(struct draft *draft, const struct limits *limits) {
     bool *done = ARENA_ARRAY(&draft->arena, bool, draft->node_count);
+    /* A node that lacks space takes nothing, but must still give. */
+    for (size_t i = 0; i < draft->node_count; i++)
+        while (draft->nodes[i].given->lacks_space && !done[i] && draft->moves < PLAN_MOVES_MAX)
+            done[i] = !unburden(draft, &draft->nodes[i], limits);
     while (draft->moves < PLAN_MOVES_MAX) {
         struct draft_node *from = most_burdened(draft, done);
         if (!from) break;

@@ -158,10 +158,10 @@ static bool has_answered(const struct census *census, uint64_t node_id) {
     return false;
 }
 
-static bool has_storage_trouble(const struct census *census, uint64_t node_id) {
+static enum storage_state storage_of(const struct census *census, uint64_t node_id) {
     for (size_t i = 0; i < census->node_count; i++)
-        if (census->nodes[i].id == node_id) return census->nodes[i].storage != STORAGE_OK;
-    return false;
+        if (census->nodes[i].id == node_id) return census->nodes[i].storage;
+    return STORAGE_OK;
 }
 
 /* One end's report is enough, since the other may be out of this node's reach. */
@@ -184,9 +184,11 @@ static void tell_of_nodes(struct placer *placer, const struct census *census) {
         /* Gossip takes seconds to notice. */
         if (nodes[i].alive && !has_answered(census, nodes[i].id))
             nodes[i].alive = placer->saw_all = false;
+        enum storage_state storage = storage_of(census, nodes[i].id);
+        if (nodes[i].standing != NODE_ACTIVE || storage == STORAGE_OK) continue;
         /* It would decline every leadership, and each attempt stalls the range's writes. */
-        if (nodes[i].standing == NODE_ACTIVE && has_storage_trouble(census, nodes[i].id))
-            nodes[i].standing = NODE_DRAINING;
+        nodes[i].standing = NODE_DRAINING;
+        nodes[i].lacks_space = storage == STORAGE_LOW || storage == STORAGE_FULL;
     }
     placer->input.nodes = nodes;
     placer->input.node_count = count;

@@ -109,6 +109,7 @@ enum status range_publish_evaluate(struct evaluation *evaluation, struct error *
     const Cairn__RangeDescription *news = evaluation->decoded;
     struct engine_iterator *rows = open_rows(evaluation);
     enum status status = STATUS_OK;
+    evaluation->makes_room = true; /* others must find a range that has left a full disk */
     for (size_t i = 0; i < news->n_ranges && status == STATUS_OK; i++)
         status = publish(evaluation, rows, news->ranges[i], error);
     engine_iterator_free(rows);
