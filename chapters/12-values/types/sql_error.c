@@ -204,6 +204,9 @@ static const char *hint_of(enum status status) {
         return "The transaction may have been committed. Check whether it was before you retry.";
     case STATUS_DEADLINE:
         return "Another transaction holds a lock, or too many nodes are down: see cairn status.";
+    case STATUS_NO_SPACE:
+        return "DELETE, TRUNCATE, DROP TABLE, DROP INDEX, DROP DATABASE and CANCEL JOB still work, "
+               "and free space within minutes. Or enlarge the disks, or add nodes.";
     default:
         return NULL;
     }
@@ -231,6 +234,7 @@ enum status sql_error_from(struct sql_error *error, const struct error *lower) {
 
 enum status sql_error_from_status(struct sql_error *error, enum status status) {
     (void)sql_error_set(error, sqlstate_of(status), "%s", status_text(status));
+    if (status == STATUS_NO_SPACE) sql_error_hint(error, "%s", hint_of(status));
     return status;
 }
 

@@ -20,6 +20,7 @@
 #include "sql_sorted_build.h"
 #include "sql_task.h"
 #include "txn_buffer.h"
+#include "txn_reserve_internal.h"
 #include "txn_rows.h"
 
 enum { FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
@@ -29,6 +30,7 @@ enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024, SLICE_BYTES_MAX = 16 << 20 };
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 #define LOCK_TIMEOUT_NS (3 * NS_PER_S)
 #define LOCK_TIMEOUT_MAX_NS (48 * NS_PER_S)
+#define SHORTAGE_LIMIT_NS (10 * NS_PER_S) /* a flush or a compaction may bring space back */
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (500 * NS_PER_MS)
 
@@ -121,7 +123,8 @@ struct worker {
     struct arena read;
     struct sql_bulk_sample *sample; /* of an index build; may be NULL */
     struct sql_sorted_build sorted;
-    uint64_t renewal_due_ns; /* of the lease, during a sorted run */
+    uint64_t renewal_due_ns;       /* of the lease, during a sorted run */
+    uint64_t shortage_deadline_ns; /* 0: the disk has refused no step since the last success */
 };
 
 static bool is_undoing(const struct worker *worker) { return worker->why.sqlstate[0] != '\0'; }
@@ -311,7 +314,7 @@ static enum status advance(struct worker *worker, struct sql_job_slice *slice, J
         if (worker->lock_timeout_ns < LOCK_TIMEOUT_MAX_NS) worker->lock_timeout_ns *= 2;
         return STATUS_OK;
     }
-    if (status != STATUS_INVALID || !failed) TRY(status);
+    if (!failed || (status != STATUS_INVALID && status != STATUS_NO_SPACE)) TRY(status);
     job->finished = true;
     job->settings.len = 0;
     if (!failed && sql_bulk_sample_save(worker->sample, slice->context, slice->table))
@@ -353,13 +356,16 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
         job->finished |= status == STATUS_NOT_FOUND; /* dropped meanwhile */
         JobDescriptor *locked;                       /* so that slices cannot starve CANCEL JOB */
         TRY(load(worker, slice, TXN_FOR_UPDATE, &locked, error));
-        if (write_job(worker->server, context->txn, job, &lower) != STATUS_OK)
+        if (write_job(worker->server, context->txn, job, &lower) != STATUS_OK ||
+            (is_undoing(worker) && txn_use_reserve(context->txn, &lower) != STATUS_OK))
             return sql_error_from(error, &lower);
         TRY(commit_slice(context, error));
     }
     if (job->finished) worker->outcome = job->sqlstate[0] == '\0' ? JOB_DONE : JOB_TAKEN_BACK;
     if (worker->outcome != JOB_TAKEN_BACK) return STATUS_OK;
     (void)sql_error_set(&worker->why, job->sqlstate, "%s", job->message);
+    if (strcmp(job->sqlstate, SQLSTATE_DISK_FULL) == 0) /* a job does not store the hint */
+        (void)sql_error_from_status(&worker->why, STATUS_NO_SPACE);
     sql_error_detail(&worker->why, "%s", job->detail);
     return STATUS_OK;
 }
@@ -415,6 +421,16 @@ static enum status take_back(struct worker *worker, enum status status, struct s
     return worker->outcome == JOB_DONE ? STATUS_OK : status;
 }
 
+/* Whether the disk has refused every step for so long that the job should be undone. */
+static bool has_run_out_of_space(struct worker *worker, enum status status) {
+    struct env *env = worker->server->options.env;
+    if (status == STATUS_OK) worker->shortage_deadline_ns = 0;
+    if (status != STATUS_NO_SPACE) return false;
+    if (worker->shortage_deadline_ns == 0)
+        worker->shortage_deadline_ns = env_deadline_ns(env, SHORTAGE_LIMIT_NS);
+    return env_now_ns(env) >= worker->shortage_deadline_ns;
+}
+
 /* Rows that others write all the time are treated fewer at a time, in the end one by one. */
 static enum status run_steps(struct worker *worker, struct sql_error *error) {
     unsigned failures = 0;
@@ -423,7 +439,8 @@ static enum status run_steps(struct worker *worker, struct sql_error *error) {
         if (worker->cancel != NULL && worker->cancel->cancelled)
             return take_back(worker, sql_error_from_status(error, STATUS_CANCELLED), error);
         bool too_large = status == STATUS_TOO_LARGE && worker->max_rows == 1;
-        if (status == STATUS_INVALID || status == STATUS_UNSUPPORTED || too_large)
+        if (status == STATUS_INVALID || status == STATUS_UNSUPPORTED || too_large ||
+            has_run_out_of_space(worker, status))
             return take_back(worker, STATUS_INVALID, error);
         if (status == STATUS_CORRUPT) return status;
         if (status == STATUS_NOT_FOUND) return leave_to_others(error); /* finished long ago */

@@ -14,7 +14,8 @@
  * A slice that only builds indexes may be a sorted run of many transactions (sql_sorted_build.h).
  *
  * What there is to do is a row in a table of kinds. A job that finds that it cannot be done takes
- * the change back. Runs on a coroutine. */
+ * the change back. So does one for which the disk stays full; the undo may use the disk's reserve.
+ * Runs on a coroutine. */
 #ifndef CAIRN_SQL_JOB_H
 #define CAIRN_SQL_JOB_H
 

@@ -26,6 +26,7 @@ enum status sql_catalog_put_dropped(struct txn *txn, const struct sql_catalog_dr
     return status;
 }
 
+/* The note's empty value lets the transaction commit on a full disk (txn_reserve_internal.h). */
 enum status sql_catalog_note_dropped(struct sql_catalog_view *view, struct sql_catalog_name what,
                                      struct sql_error *error) {
     struct error lower;

@@ -54,6 +54,11 @@ void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_tabl
 enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
                                       struct sql_table *out, struct sql_error *error) MUST_CHECK;
 
+/* Whether the table's storage has no key at present, and none that the view's transaction has
+ * written. Unlike the others, it suspends. */
+enum status catalog_storage_is_empty(struct sql_catalog_view *view, const struct sql_table *table,
+                                     bool *empty, struct sql_error *error) MUST_CHECK;
+
 /* sql_catalog_expiry.c: a name was not found; a name or its descriptor was written; the view's
  * transaction has ended. */
 void catalog_note_miss(const struct sql_catalog_view *view, const char *schema, const char *name);

@@ -5,6 +5,7 @@
 #include "sql_database.h"
 #include "sql_datetime.h"
 #include "sql_ddl_global.h"
+#include "txn_reserve_internal.h"
 
 #define DISCONNECT_WAIT_NS (2 * NS_PER_S)
 #define DISCONNECT_POLL_S 0.05
@@ -239,6 +240,9 @@ static enum status drop_database(struct ddl *ddl, const struct ast_global *state
     TRY(sql_globals_note_dropped(ddl->catalog->txn, name, ddl->error));
     if (database.id == 0) return drop_alias(ddl, name, &database);
     TRY(refuse_in_use(ddl, &database));
+    struct error lower;
+    if (txn_use_reserve(ddl->catalog->txn, &lower) != STATUS_OK)
+        return sql_error_from(ddl->error, &lower);
     database.dropped = true;
     TRY(sql_globals_put_database(ddl->catalog->txn, &database, ddl->error));
     TRY(context->upcalls->transaction.commit(context, ddl->error));

@@ -1,6 +1,8 @@
 /* sql_ddl_truncate.c - TRUNCATE: the table gets other storage, and no row is looked at. */
+#include "row_codec.h"
 #include "sql_access.h"
 #include "sql_binder.h"
+#include "sql_catalog_internal.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_internal.h"
 #include "sql_placement.h"
@@ -51,6 +53,17 @@ static enum status add_referrers(struct truncation *truncation, const struct sql
     return STATUS_OK;
 }
 
+/* A sequence lies outside the catalog, where a full disk accepts a small write only together with a
+ * deletion. The key just below its row never has a value. */
+static enum status use_reserve_for(struct ddl *ddl, const struct sql_table *sequence) {
+    struct buf key = BUF_INIT;
+    struct error lower;
+    row_key_prefix(&key, sequence->id, SQL_PRIMARY_INDEX_ID);
+    enum status status = txn_delete(ddl->catalog->txn, buf_slice(&key), &lower);
+    buf_deinit(&key);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(ddl->error, &lower);
+}
+
 static enum status restart_sequences(struct truncation *truncation) {
     struct ddl *ddl = truncation->ddl;
     static const struct ast_sequence_options restart = {.restart = {.written = true, .none = true}};
@@ -65,6 +78,7 @@ static enum status restart_sequences(struct truncation *truncation) {
             return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                                  "must be owner of sequence %s", table->name);
         TRY(sql_sequence_alter(ddl->context, table->id, &restart, ddl->error));
+        TRY(use_reserve_for(ddl, table));
     }
     return STATUS_OK;
 }
@@ -111,6 +125,20 @@ static enum status fire_before(struct truncation *truncation) {
     return STATUS_OK;
 }
 
+/* A full disk gives no new storage to a table that is empty already, which needs none. */
+static enum status empty_table(struct ddl *ddl, struct sql_table table) {
+    txn_savepoint_id start = txn_savepoint(ddl->catalog->txn);
+    bool empty;
+    TRY(sql_placement_forget_spread(ddl->catalog->txn, &table, ddl->error));
+    enum status status = sql_catalog_new_storage(ddl->catalog, &table, ddl->error);
+    if (status != STATUS_NO_SPACE) return status;
+    TRY(catalog_storage_is_empty(ddl->catalog, &table, &empty, ddl->error));
+    if (!empty) return status;
+    txn_rollback_to(ddl->catalog->txn, start);
+    sql_error_clear(ddl->error);
+    return STATUS_OK;
+}
+
 enum status ddl_truncate(struct ddl *ddl) {
     const struct ast_truncate *statement = ddl->statement->truncate;
     struct truncation truncation = {.ddl = ddl};
@@ -135,11 +163,8 @@ enum status ddl_truncate(struct ddl *ddl) {
         TRY(ddl_refuse_use(ddl, table, "TRUNCATE"));
     }
     if (fires) TRY(fire_before(&truncation));
-    for (size_t i = 0; i < truncation.count; i++) {
-        struct sql_table emptied = *truncation.tables[i];
-        TRY(sql_placement_forget_spread(ddl->catalog->txn, &emptied, ddl->error));
-        TRY(sql_catalog_new_storage(ddl->catalog, &emptied, ddl->error));
-    }
+    for (size_t i = 0; i < truncation.count; i++)
+        TRY(empty_table(ddl, *truncation.tables[i]));
     if (statement->restart) TRY(restart_sequences(&truncation));
     return fires ? fire_triggers(&truncation, false) : STATUS_OK;
 }

@@ -9,11 +9,11 @@
 #include "sql_catalog_store.h"
 #include "sql_holds.h"
 #include "txn_bulk.h"
+#include "txn_reserve_internal.h"
 #include "txn_rows.h"
 
 enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
-enum { NEVER_USED = 1 };                                   /* an unused_since below all tickets */
-#define UNUSED_CATALOG_KEY SQL_CATALOG_PREFIX(KEY_DROPPED) /* just below the notes */
+enum { NEVER_USED = 1 }; /* an unused_since below all tickets */
 #define PAUSE_MAX_NS (1 * NS_PER_S)
 #define STEP_LIMIT_NS (30 * NS_PER_S)
 
@@ -112,8 +112,7 @@ static enum status delete_or_stamp(struct step *step, struct error *error) {
         step->deleted = 0;
         note->unused_since = is_load ? NEVER_USED : txn_read_timestamp(step->txn);
     }
-    /* A full disk accepts a small write only together with a deletion (leader_makes_room). */
-    if (step->disk_is_full) TRY(txn_delete(step->txn, UNUSED_CATALOG_KEY, error));
+    if (step->disk_is_full) TRY(txn_use_reserve(step->txn, error));
     return sql_catalog_put_dropped(step->txn, note, error);
 }
 

@@ -130,8 +130,12 @@ static enum status grow_file(struct sql_spill *spill, struct sql_error *error) {
         sql_error_hint(error, "Sort, group or join fewer rows, or raise the node's --sql-disk.");
         return STATUS_INVALID;
     }
-    if (env_disk_free_bytes(space->env, space->dir) < DISK_RESERVE_BYTES)
-        return sql_error_set(error, SQLSTATE_DISK_FULL, "the disk is too full for temporary files");
+    if (env_disk_free_bytes(space->env, space->dir) < DISK_RESERVE_BYTES) {
+        struct error full;
+        error_set(&full, STATUS_NO_SPACE, "the disk is too full for temporary files");
+        (void)sql_error_from(error, &full);
+        return STATUS_INVALID;
+    }
     if (!file->handle) TRY(open_file(spill, error));
     space->used_bytes += file->block_bytes;
     MEM_GROW(file->blocks, file->count, file->capacity);

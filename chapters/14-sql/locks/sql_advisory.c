@@ -13,6 +13,7 @@
 #include "sql_object.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
+#include "txn_reserve_internal.h"
 
 enum { BATCH_LOCKS = 256 };
 #define RENEW_NS (SQL_ADVISORY_LEASE_NS / 3)
@@ -124,6 +125,13 @@ static int compare_locks(const void *left, const void *right) {
     return (a->number > b->number) - (a->number < b->number);
 }
 
+/* DROP and TRUNCATE make such a claim in a transaction block, and must work on a full disk. */
+static bool may_use_reserve(const struct advisory_lock *locks, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (is_claim(&locks[i]) && locks[i].mode == AST_LOCK_EXCLUSIVE) return true;
+    return false;
+}
+
 /* In one transaction. Sorts `locks`, so that two batches cannot deadlock. */
 static enum status change(struct sql_server *server, const struct request *request,
                           struct advisory_lock *locks, size_t count, enum wish wish,
@@ -132,6 +140,12 @@ static enum status change(struct sql_server *server, const struct request *reque
     struct arena arena = {0};
     qsort(locks, count, sizeof(*locks), compare_locks);
     enum status status = change_rows(txn, locks, count, wish, &arena, error);
+    if (status == STATUS_NO_SPACE && may_use_reserve(locks, count)) {
+        txn_free(txn);
+        txn = txn_begin(server->options.txns, request);
+        status = txn_use_reserve(txn, error);
+        if (status == STATUS_OK) status = change_rows(txn, locks, count, wish, &arena, error);
+    }
     arena_deinit(&arena);
     txn_free(txn);
     return status;

@@ -15,6 +15,7 @@
 #include "sql_shards.h"
 #include "txn_history.h"
 #include "txn_locks.h"
+#include "txn_reserve_internal.h"
 
 #define REORDER_NS (SQL_DEADLOCK_SEARCH_NS / 5)
 #define PAUSE_MIN_NS (2 * NS_PER_MS)
@@ -105,7 +106,8 @@ static enum status raise_fence(struct sql_catalog_view *view, uint64_t table_id,
     sql_catalog_raise_fence(view, stored);
     store_u64be(now, txn_read_timestamp(view->txn));
     if (txn_put(view->txn, sql_advisory_key(key, SQL_ADVISORY_TABLE_BROKEN, table_id),
-                slice_of(now, sizeof(now)), &lower) != STATUS_OK)
+                slice_of(now, sizeof(now)), &lower) != STATUS_OK ||
+        txn_use_reserve(view->txn, &lower) != STATUS_OK)
         return sql_error_from(error, &lower);
     return sql_catalog_commit_beside(view->txn, error);
 }
