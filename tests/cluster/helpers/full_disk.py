@@ -1,15 +1,18 @@
 """Clusters on small file systems, and a table that must survive when they fill up."""
+import contextlib
 import inspect
 import os
 import shutil
 import sys
 
-from cairntest import processes
+from cairntest import pgwire, processes
 from cairntest.check import equal, skip
 from cairntest.processes import SLOW, Cluster, run_program
 
 MIB = 1024 * 1024
 ROWS = 100
+RESERVE_MIB = 96  # with less free space than this and the size of its tables, a node refuses ordinary writes
+RANDOM_KB = "encode(gen_random_bytes(500), 'hex')"
 
 
 def fill(connection):
@@ -22,6 +25,26 @@ def ledger_is_intact(node, timeout_s=30 * SLOW):
     with node.connect(timeout_s=timeout_s, connect_timeout_s=timeout_s) as connection:
         equal([(str(ROWS), str(sum(k * k for k in range(ROWS))))],
               connection.query("SELECT count(*), sum(amount) FROM ledger").rows, f"through node {node.number}")
+
+
+def run(node, script, timeout_s=120 * SLOW, **settings):
+    """The result of the script's last statement."""
+    with node.connect(timeout_s=timeout_s, **settings) as connection:
+        return connection.run(script)[-1]
+
+
+def accepts_writes(node):
+    try:
+        run(node, "INSERT INTO big VALUES (-1, 'probe') ON CONFLICT (id) DO UPDATE SET body = 'probe'")
+        return True
+    except pgwire.PgError as error:
+        if error.sqlstate != "53100":
+            raise
+        return False
+
+
+def running_jobs(node):
+    return [row[0] for row in run(node, "SHOW JOBS").rows if row[3] == "running"]
 
 
 def unharmed(cluster, pids):
@@ -51,6 +74,14 @@ class Ballast:
                 pass
             block = block[:len(block) // 4]
 
+    def leave(self, free_mib):
+        """Grows until no more than so much is free."""
+        excess = shutil.disk_usage(self.path).free - free_mib * MIB
+        if excess > 0:
+            with contextlib.suppress(OSError):  # a node may have taken some of it meanwhile
+                os.posix_fallocate(self.file.fileno(), self.file.seek(0, os.SEEK_END), excess)
+            self.file.seek(0, os.SEEK_END)
+
     def drop(self):
         self.file.close()
         os.remove(self.path)
@@ -61,7 +92,7 @@ def disk_full(sizes_mib, act, flags=()):
     disks = [size and processes.mount_small(size) for size in sizes_mib]
     if any(size and not disk for size, disk in zip(sizes_mib, disks)):
         return in_a_namespace(inspect.stack()[1].function)
-    cluster = Cluster(flags=flags, logs=processes.temporary_directory())
+    cluster = Cluster(nodes=len(sizes_mib), flags=flags, logs=processes.temporary_directory())
     for node, disk in zip(cluster.nodes, disks):
         if disk:
             node.data = os.path.join(disk, f"n{node.number}")
@@ -72,12 +103,12 @@ def disk_full(sizes_mib, act, flags=()):
         return act(cluster, disks)
 
 
-def in_a_namespace(name):
+def in_a_namespace(name, deadline_s=300):
     """Who may not mount may do so in a user namespace: the test again, in there."""
     unshare = ["unshare", "--user", "--map-root-user", "--mount"]
     assert "CLUSTER_IN_NAMESPACE" not in os.environ, "the mount failed in the namespace too"
     if not shutil.which("unshare") or run_program([*unshare, "mount", "-t", "tmpfs", "tmpfs", "/tmp"])[0] != 0:
         skip("a small file system needs root or user namespaces, on Linux")
-    code, text = run_program([*unshare, sys.executable, sys.argv[0], name], 300,
+    code, text = run_program([*unshare, sys.executable, sys.argv[0], name], deadline_s,
                              env={**os.environ, "CLUSTER_IN_NAMESPACE": "1", "CAIRN_RESULT": ""})
     assert code == 0, text
