@@ -46,8 +46,8 @@ def caption(record: Record, part: str) -> str:
         return ""
     method = record[part]["method"].removeprefix("Median of 3 rounds; ").partition(". ")[0].removesuffix(".")
     rounds, _, conditions = method.rpartition("; ")
-    lead = f"Measured in {rounds.lower().removeprefix('median of ')}, with" if rounds else "Measured with"
-    return f"{lead} {conditions}.{provenance(record, part)}"
+    lead = f"in {rounds.lower().removeprefix('median of ')}, with" if rounds else "with"
+    return f"This was measured {lead} {conditions}.{provenance(record, part)}"
 
 
 def paragraphs(record: Record) -> list[str]:

@@ -55,7 +55,7 @@ LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {s
 HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
 SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
 IN_README = [READS._replace(label="pgbench reads per second"),
-             Row("sustained", "transactions per second", "pgbench transactions per second, for five minutes"), LOAD]
+             Row("sustained", "transactions per second", "pgbench transactions per second, READ COMMITTED"), LOAD]
 SECTIONS = {
     "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
                  for event in ("until writes resume", "until all have a leader")],
@@ -133,7 +133,13 @@ def summary_rows(record: Record) -> list[dict[str, str]]:
 
 
 def readme_rows(record: Record) -> list[dict[str, str]]:
-    return [{name: text for name, text in row.items() if name != ONE_NODE} for row in plain_rows(record, IN_README)]
+    rows = []
+    for row in IN_README:
+        factor = speed(record, row)
+        for cells in plain_rows(record, [row]):
+            cells.pop(ONE_NODE, None)
+            rows.append(cells | {"Cairn is": in_words(factor) if factor else ""})
+    return rows
 
 
 def query_speeds(record: Record) -> list[float]:
