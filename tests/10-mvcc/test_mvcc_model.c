@@ -60,11 +60,8 @@ PROPERTY_TEST("1.2", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 2
     buf_deinit(&out);
 }
 
-PROPERTY_TEST("1.3", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
-    struct slice key = draw_slice(6, NULL);
-    hlc_timestamp timestamp = draw_u64(1, HLC_MAX);
-    bool deletes = draw_bool();
-    struct slice value = deletes ? SLICE_EMPTY : draw_slice(300, NULL);
+static void check_write(struct slice key, hlc_timestamp timestamp, bool deletes,
+                        struct slice value) {
     struct write_batch batch;
     write_batch_init(&batch);
     note("write_version(batch, %s, %" PRIu64 ", %s, %s)", quoted(key), timestamp,
@@ -90,6 +87,22 @@ PROPERTY_TEST("1.3", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
     assert_holds(1, !write_batch_next(&rest, &op), "the batch has more than one operation");
     buf_deinit(&encoded);
     write_batch_deinit(&batch);
+}
+
+TEST("1.3", 1, a_value_and_a_tombstone_are_written_as_in_the_example_of_the_lesson) {
+    check_write(SLICE_LITERAL("b"), 4, false, SLICE_LITERAL("flint"));
+    check_write(SLICE_LITERAL("c"), 3, true, SLICE_EMPTY);
+}
+
+TEST("1.3", 0, an_empty_value_is_not_written_as_a_tombstone) {
+    check_write(SLICE_LITERAL("b"), 4, false, SLICE_EMPTY);
+}
+
+PROPERTY_TEST("1.3", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
+    struct slice key = draw_slice(6, NULL);
+    hlc_timestamp timestamp = draw_u64(1, HLC_MAX);
+    bool deletes = draw_bool();
+    check_write(key, timestamp, deletes, deletes ? SLICE_EMPTY : draw_slice(300, NULL));
 }
 
 static void add_version(struct engine *engine, size_t key, hlc_timestamp timestamp, bool deletes) {
