@@ -322,6 +322,7 @@ DEFINITIONS = [
      "SELECT {f}(n) FROM {t} WHERE {f}(n) = 5000000000 AND {f}(n) > 0"),
     ("CREATE VIEW {t}_view AS SELECT {f}(n) FROM {t}", "TABLE {t}_view"),
     ("CREATE MATERIALIZED VIEW {t}_view AS SELECT {f}(n) FROM {t}", "TABLE {t}_view"),
+    ("CREATE TABLE {t}_new AS SELECT {f}(n) FROM {t}", "TABLE {t}_new"),
     ("ALTER TABLE {t} ADD m bigint GENERATED ALWAYS AS ({f}(n)) STORED CHECK ({f}(n) > 0)", "SELECT m FROM {t}"),
     ("ALTER TABLE {t} ALTER n TYPE bigint USING {f}(n)", "TABLE {t}"),
     ("CREATE TABLE {t}_new (m bigint DEFAULT {f}(1))", "INSERT INTO {t}_new DEFAULT VALUES RETURNING m"),
@@ -332,8 +333,8 @@ DEFINITIONS = [
 @test
 def a_definition_calls_the_overload_that_another_node_has_just_created():
     with Cluster(nodes=2) as cluster, cluster[1].connect() as migration, cluster[2].connect() as session:
-        cases = itertools.product(DEFINITIONS, ["in a new slot", "in a reused slot"],
-                                  ["", "BEGIN;", "BEGIN ISOLATION LEVEL READ COMMITTED;"])
+        dropped = {"in a new slot": None, "in the first slot": "bigint", "in the second slot": "date"}
+        cases = itertools.product(DEFINITIONS, dropped, ["", "BEGIN;", "BEGIN ISOLATION LEVEL READ COMMITTED;"])
         for number, ((definition, query), where, begin) in enumerate(cases):
             t, f = f"t{number}", f"f{number}"
             migration.run(f"""CREATE TABLE {t} AS SELECT 1 AS n;
@@ -341,13 +342,13 @@ def a_definition_calls_the_overload_that_another_node_has_just_created():
                 CREATE FUNCTION {f}(date) RETURNS int IMMUTABLE RETURN 0""")
             session.run(f"SELECT {f}(1)")  # node 2 caches the overloads
             session.run(f"{begin} TABLE {t}")
-            migration.run(f"""{f"DROP FUNCTION {f}(date);" if where == "in a reused slot" else ""}
+            migration.run(f"""{f"DROP FUNCTION {f}({dropped[where]});" if dropped[where] else ""}
                 CREATE FUNCTION {f}(int) RETURNS bigint IMMUTABLE RETURN $1 * 5000000000""")
             statement = definition.format(t=t, f=f)
             try:
                 session.run(f"{statement}; COMMIT" if begin else statement)
             except PgError as error:  # a serializable block may have read the dropped function at its snapshot
-                equal(("40001", "BEGIN;", "in a reused slot"), (error.sqlstate, begin, where))
+                equal(("40001", "BEGIN;", True), (error.sqlstate, begin, bool(dropped[where])), f"{where}: {definition}")
                 session.run("ROLLBACK")
                 session.run(statement)
             found = migration.run(f"SET enable_seqscan = off; {query.format(t=t, f=f)}")[-1].rows
