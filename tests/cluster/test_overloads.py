@@ -348,9 +348,22 @@ def a_definition_calls_the_overload_that_another_node_has_just_created():
             try:
                 session.run(f"{statement}; COMMIT" if begin else statement)
             except PgError as error:  # a serializable block may have read the dropped function at its snapshot
-                equal(("40001", "BEGIN;", True), (error.sqlstate, begin, bool(dropped[where])), f"{where}: {definition}")
+                equal(("40001", "BEGIN;", True), (error.sqlstate, begin, bool(dropped[where])), statement)
                 session.run("ROLLBACK")
                 session.run(statement)
             found = migration.run(f"SET enable_seqscan = off; {query.format(t=t, f=f)}")[-1].rows
             equal([("5000000000",)], found, f"{where}: {begin} {definition}")
         equal(0, *cluster.cairn("check"))
+
+
+@test
+def a_function_that_first_ran_in_a_schema_change_finds_later_overloads():
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as migration, cluster[2].connect() as session:
+        migration.run("""CREATE TABLE one AS SELECT 1 AS n;
+            CREATE FUNCTION f(bigint) RETURNS int RETURN 0;
+            CREATE FUNCTION twice() RETURNS int LANGUAGE plpgsql AS $$ DECLARE a int; b int;
+                BEGIN SELECT f(n) INTO a FROM one; SELECT f(1) INTO b FROM one; RETURN a + b; END $$;
+            CREATE MATERIALIZED VIEW sums AS SELECT twice(); CREATE UNIQUE INDEX ON sums (twice)""")
+        session.run("REFRESH MATERIALIZED VIEW CONCURRENTLY sums")
+        migration.run("CREATE FUNCTION f(int) RETURNS int RETURN 1")
+        until("both queries call the new overload", lambda: session.query("SELECT twice()").value == "2", 10)

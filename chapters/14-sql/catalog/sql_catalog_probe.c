@@ -50,7 +50,7 @@ static enum status read_probe(struct sql_context *context, struct txn_scan names
 }
 
 static enum status probe_names(struct sql_context *context, struct txn_scan names, bool fresh,
-                               uint32_t *slots, struct sql_error *error) {
+                               struct catalog_probe *out, struct sql_error *error) {
     const struct sql_catalog_view *view = &context->catalog;
     /* A read of the past must also work where the catalog's leader cannot be reached. */
     bool historical = view->txn && txn_is_historical(view->txn);
@@ -63,22 +63,26 @@ static enum status probe_names(struct sql_context *context, struct txn_scan name
         TRY(read_probe(context, names, &probe, error));
         if (!historical) *cached = probe;
     }
-    struct sql_catalog_pins *pins = view->pins;
-    /* A plan with the narrower scope expires too, but never polls. */
-    enum sql_name_scope scope = historical ? SQL_SCOPE_SESSION : SQL_SCOPE_CLUSTER;
-    if (pins) {
-        if (!pins->missed || probe.read_at < pins->missed_at) pins->missed_at = probe.read_at;
-        if (scope > pins->missed) pins->missed = scope;
-    }
-    *slots = probe.slots;
+    *out = probe;
     return STATUS_OK;
+}
+
+/* The plan that is being bound expires when a function is created after `read_at`. */
+static void note_probe(const struct sql_catalog_view *view, hlc_timestamp read_at) {
+    struct sql_catalog_pins *pins = view->pins;
+    if (!pins) return;
+    /* A plan with the narrower scope expires too, but never polls. */
+    bool historical = view->txn && txn_is_historical(view->txn);
+    enum sql_name_scope scope = historical ? SQL_SCOPE_SESSION : SQL_SCOPE_CLUSTER;
+    if (!pins->missed || read_at < pins->missed_at) pins->missed_at = read_at;
+    if (scope > pins->missed) pins->missed = scope;
 }
 
 /* ---- within a schema change ------------------------------------------------------------------ */
 
 struct sql_listed_name {
     const char *schema, *name;
-    uint32_t slots;
+    struct catalog_probe probe;
     struct sql_listed_name *next;
 };
 
@@ -99,7 +103,7 @@ static enum status renew_descriptors(struct sql_catalog_view *view,
     bool moved;
     view->pins = &pins;
     for (uint32_t slot = 1; slot <= SQL_SLOTS_MAX && status == STATUS_OK; slot++) {
-        if (!(listed->slots & 1U << (slot - 1))) continue;
+        if (!(listed->probe.slots & 1U << (slot - 1))) continue;
         const char *key = slot == 1
                               ? listed->name
                               : arena_printf(view->definition->arena, "%s%u", listed->name, slot);
@@ -113,11 +117,11 @@ static enum status renew_descriptors(struct sql_catalog_view *view,
 }
 
 static enum status add_listed(struct sql_catalog_view *view, const char *schema, const char *name,
-                              uint32_t slots, struct sql_error *error) {
+                              struct catalog_probe probe, struct sql_error *error) {
     struct arena *arena = view->definition->arena;
     struct sql_listed_name *listed = ARENA_NEW(arena, struct sql_listed_name);
     *listed = (struct sql_listed_name){
-        .schema = arena_strdup(arena, schema), .name = arena_strdup(arena, name), .slots = slots};
+        .schema = arena_strdup(arena, schema), .name = arena_strdup(arena, name), .probe = probe};
     LL_PREPEND(view->definition->names, listed);
     return renew_descriptors(view, listed, error);
 }
@@ -137,10 +141,12 @@ enum status sql_catalog_probe_slots(struct sql_context *context, const char *sch
     struct txn_scan names = {
         .start = slice_of(end.data, end.len - 1), .end = buf_slice(&end), .flags = TXN_LOOSE};
     const struct sql_listed_name *listed = find_listed(view->definition, schema, name);
-    if (listed) *slots = listed->slots;
-    enum status status = listed ? STATUS_OK : probe_names(context, names, fresh, slots, error);
+    struct catalog_probe probe = listed ? listed->probe : (struct catalog_probe){0};
+    enum status status = listed ? STATUS_OK : probe_names(context, names, fresh, &probe, error);
+    if (status == STATUS_OK) note_probe(view, probe.read_at);
+    *slots = probe.slots;
     if (status == STATUS_OK && !listed && fresh && view->definition)
-        status = add_listed(view, schema, name, *slots, error);
+        status = add_listed(view, schema, name, probe, error);
     if (status == STATUS_OK && view->txn && view->changed &&
         txn_has_written(view->txn, names.start, names.end))
         status = scan_slots(view->txn, names, slots, error);
