@@ -13,26 +13,37 @@ def help_of(*command: str) -> list[str]:
                           check=True).stdout.splitlines()
 
 
+def flags_of(*command: str) -> list[str]:
+    return [line for line in help_of(*command) if line.startswith("  --")]
+
+
+def shared_flags() -> dict[str, list[str]]:
+    """The lines of help that many commands have, by the words with which a command's section refers to them."""
+    connection, start = flags_of("kv", "get"), help_of("cluster", "start")
+    return {"the [connection flags](#shared-flags)": connection,
+            "`--wait`": [line for line in flags_of("cluster", "wait") if line not in connection],
+            "`--json`": [line for line in flags_of("status") if line not in connection],
+            "the [flags for the nodes](#shared-flags)": start[start.index(FORWARDED):]}
+
+
+def section(command: str, shared: dict[str, list[str]]) -> list[str]:
+    text = help_of(*command.split())
+    taken = [name for name, lines in shared.items() if set(lines) <= set(text)]
+    own = "\n".join(line for line in text if not any(line in shared[name] for name in taken)).strip()
+    lines = ["", f"### cairn {command}", "", "```text", *re.sub(r"\n{3,}", "\n\n", own).splitlines(), "```"]
+    return [*lines, "", f"It also takes {' and '.join(taken)}."] if taken else lines
+
+
 def block() -> list[str]:
-    """A section for each group and command. The flags that several commands share are listed once."""
+    """A section for each group and command. The flags that many commands share are listed once."""
     build(["cairn"])
-    shared = [line for line in help_of("kv", "get") if line.startswith("  --")]
-    start = help_of("cluster", "start")
-    forwarded = start[start.index(FORWARDED):]
-    lines = ["## Connection flags", "", "```text", *shared, "```",
-             "", "## Node flags", "", "```text", *forwarded, "```"]
+    shared = shared_flags()
+    connection, wait, json, forwarded = shared.values()
+    lines = ["## Shared flags", "", "```text", "Connection flags:", *connection, "", "Other flags:", *wait, *json, "",
+             *forwarded, "```"]
     for line in help_of():
         if line.endswith(":"):
             lines += ["", f"## {line[:-1]}"]
         elif command := re.match(r"  ([a-z]+(?: [a-z]+)?)", line):
-            text = help_of(*command[1].split())
-            connects = set(shared) <= set(text)
-            forwards = set(forwarded) <= set(text)
-            omitted = (shared if connects else []) + (forwarded if forwards else [])
-            own = "\n".join(each for each in text if each not in omitted).strip()
-            lines += ["", f"### cairn {command[1]}", "", "```text", *re.sub(r"\n{3,}", "\n\n", own).splitlines(), "```"]
-            if connects:
-                lines += ["", "It takes the [connection flags](#connection-flags)."]
-            if forwards:
-                lines += ["", "It takes the [node flags](#node-flags)."]
+            lines += section(command[1], shared)
     return lines
