@@ -11,6 +11,7 @@ from pathlib import Path
 
 from cairntest.check import equal, fails, needs_linux, say, skip, slow, test, within
 from cairntest.processes import Cluster, temporary_directory, until
+from helpers.clients import CLUSTER_TESTS
 from helpers.nodes import cairn
 
 DAY_S = 86400
@@ -21,7 +22,7 @@ def cluster_with_movable_clocks(nodes):
     cluster = Cluster(nodes=nodes)
     library = os.path.join(cluster.directory, "wall_clock.so")
     subprocess.run([os.environ.get("CC") or "cc", "-fPIC", "-shared", "-o", library,
-                    Path(__file__).with_name("wall_clock.c")], check=True)
+                    Path(CLUSTER_TESTS, "wall_clock.c")], check=True)
     for node in cluster.nodes:
         offset = Path(f"{node.data}.offset")
         offset.write_bytes(bytes(16))
