@@ -43,7 +43,7 @@ def compiler():
 def files_under(chapters, everything=False):
     """All that belongs to these chapters, with their tests and exercises, and the code below the highest of them. With
     `everything` also all other files but pages."""
-    borrowed = tuple(re.findall(r"chapters/[\w/-]+\.(?=c\b)", read("tests/tests.mk")))  # by suites of lower chapters
+    borrowed = tuple(re.findall(r"chapters/[\w/-]+\.(?=c\b)", read("tests/suites.mk")))  # by suites of lower chapters
 
     def counts(path):
         folder = OF_CHAPTER.match(path)

@@ -1,6 +1,7 @@
 # The benchmarks. ARGS is passed on to each; final/docs/benchmarks.md has the results.
 
-.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-update bench-engines
+.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog
+.PHONY: bench-backup bench-feed bench-search bench-update bench-engines
 
 $(foreach b,ranges tracing catalog feed,$(eval TOOLS.bench-$(b) := final/bench/deps))
 $(foreach b,tls backup search update,$(eval TOOLS.bench-$(b) := final/bench/deps final/bench/postgres-deps))
@@ -8,8 +9,14 @@ $(foreach b,tls backup search update,$(eval TOOLS.bench-$(b) := final/bench/deps
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
 ## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 75 minutes
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
-RUNS_MODEL := $(if $(filter 1,$(PEERS)),$(if $(findstring --parts,$(ARGS)),$(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS)),all))
-TOOLS.bench := $(if $(filter 1,$(PEERS)),$(wildcard final/bench/*deps),final/bench/deps $(if $(filter 1,$(QUERIES)),final/bench/postgres-deps))
+ifeq ($(PEERS),1)
+NAMES_MODEL := $(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS))
+RUNS_MODEL  := $(if $(findstring --parts,$(ARGS)),$(NAMES_MODEL),all)
+TOOLS.bench := $(wildcard final/bench/*deps)
+else
+RUNS_MODEL  :=
+TOOLS.bench := final/bench/deps $(if $(filter 1,$(QUERIES)),final/bench/postgres-deps)
+endif
 bench: $(FINAL_BINS) $(BENCH_BINS) $(if $(RUNS_MODEL),$(B)/bench/model_bench)
 ifeq ($(PEERS),1)
 	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
@@ -62,15 +69,18 @@ bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FIN
 	@BUILD=$(B) tests/python -u final/bench/model.py $(ARGS)
 
 # The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
-# simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not build it.
+# simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not
+# build it.
 ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS))$(RUNS_MODEL),)
 UNMETERED := gen final chapters/06-simulation chapters/16-etcd chapters/18-functions chapters/19-search \
-             $(addprefix chapters/02-engines/,mem lsm btree rocksdb) $(addprefix chapters/14-sql/,ddl builds pg_catalog) \
+             $(addprefix chapters/02-engines/,mem lsm btree rocksdb) \
+             $(addprefix chapters/14-sql/,ddl builds pg_catalog) \
              $(addprefix chapters/17-operations/,backup dashboard feeds security)
 METERED   := $(filter-out $(UNMETERED:%=$(B)/obj/%/%),$(PRODUCT))
 DIVERTED  := $(shell sed -n 's/^DIVERT(\(.*\));/-Wl,--wrap=\1/p' final/bench/model/meter.c)
-$(eval $(call program,bench/model_bench,$(call object,$(wildcard final/bench/model/*.c)) $(filter-out $(METERED),$(WHOLE)) \
-  $(METERED:$(B)/obj/%=$(B)/metered/%),$$(DIVERTED) $(OWN_LIBS.cairnd) $(WHOLE_LIBS)))
+MODEL_OBJ := $(call object,$(wildcard final/bench/model/*.c)) $(filter-out $(METERED),$(WHOLE)) \
+             $(METERED:$(B)/obj/%=$(B)/metered/%)
+$(eval $(call program,bench/model_bench,$(MODEL_OBJ),$$(DIVERTED) $(OWN_LIBS.cairnd) $(WHOLE_LIBS)))
 $(B)/metered/%.o: %.c $(B)/obj/lib/.flags | $(call upto,GEN_H,$(TOP))
 	$(call say,CC    $<)
 	$(Q)mkdir -p $(@D) && $(call flags_of,$<) -O1 -g0 -w -fsanitize-coverage=trace-pc $(TO_OBJECT)

@@ -5,8 +5,9 @@
 PREFIX ?= /usr/local
 INSTALL_ROOT = $(call expand_home,$(DESTDIR))$(call expand_home,$(PREFIX))
 LIBCAIRN_FILES := include/cairn.h lib/$(LIBCAIRN) lib/$(LIBCAIRN_LINK) lib/pkgconfig/cairn.pc
-DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md) chapters/glossary.md tests/sql/minor-differences.md \
-        $(patsubst %,diagrams/%.svg,bench-scale-out bench-summary bench-sustained layers query-flow request-path topology)
+PICTURES := bench-scale-out bench-summary bench-sustained layers query-flow request-path topology
+DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md) chapters/glossary.md \
+        tests/sql/minor-differences.md $(PICTURES:%=diagrams/%.svg)
 INSTALLED = $(LIBCAIRN_FILES) $(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS)))
 INSTALLED_PATHS = $(foreach f,$(INSTALLED),"$(INSTALL_ROOT)/$(f)")
 
@@ -23,24 +24,27 @@ install: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 	$(Q)install -m 644 final/client/cairn.h "$(INSTALL_ROOT)/include"
 	$(Q)install -m 644 $(B)/$(LIBCAIRN) "$(INSTALL_ROOT)/lib"
 	$(Q)ln -sf $(LIBCAIRN) "$(INSTALL_ROOT)/lib/$(LIBCAIRN_LINK)"
-	$(Q)umask 022 && sed "s/@VERSION@/$$($(B)/cairn --version | cut -d ' ' -f 2)/" final/client/cairn.pc.in >"$(INSTALL_ROOT)/lib/pkgconfig/cairn.pc"
+	$(Q)umask 022 && sed "s/@VERSION@/$$($(B)/cairn --version | cut -d ' ' -f 2)/" \
+	  final/client/cairn.pc.in >"$(INSTALL_ROOT)/lib/pkgconfig/cairn.pc"
 	@echo "installed cairn and cairnd in $(INSTALL_ROOT)/bin, and libcairn in $(INSTALL_ROOT)/lib"
 	$(if $(CACHE_ROOT),@echo "warning: they load libraries from $(CACHE_ROOT) and need that directory to stay" >&2)
 
 ## run | make uninstall | remove the installed files
 uninstall:
 	@[ -n "$$(ls -d $(INSTALLED_PATHS) 2>/dev/null)" ] || \
-	  echo "warning: nothing is installed in $(INSTALL_ROOT); use the same PREFIX and DESTDIR as for make install" >&2
+	echo "warning: nothing is installed in $(INSTALL_ROOT); use the same PREFIX and DESTDIR as for make install" >&2
 	$(Q)rm -f $(INSTALLED_PATHS)
 	$(Q)rmdir "$(INSTALL_ROOT)/share/doc/cairn" 2>/dev/null || true
 
 ## run | make package | build a Debian package in build/
 ifneq ($(and $(filter package,$(MAKECMDGOALS)),$(wildcard $(CACHE_ROOT))),)
-$(error a package must not depend on the libraries in $(CACHE_ROOT). Delete that link, and run make package with root or sudo)
+$(error a package must not depend on the libraries in $(CACHE_ROOT). \
+        Delete that link, and run make package with root or sudo)
 endif
 TOOLS.package := $(if $(wildcard /usr/bin/dpkg-deb),final/deploy/deps)
 package: $(FINAL_BINS) $(B)/$(LIBCAIRN)
-	@command -v dpkg-deb >/dev/null || { echo "make package needs a Debian-based system; use make install" >&2; exit 1; }
+	@command -v dpkg-deb >/dev/null || \
+	  { echo "make package needs a Debian-based system; use make install" >&2; exit 1; }
 	$(Q)rm -rf $(B)/package && $(MAKE) install DESTDIR=$(B)/package PREFIX=/usr >/dev/null
 	$(Q)sh final/deploy/make-deb $(B)/package $(B)
 	$(Q)$(RESTORE_OWNER)
@@ -49,4 +53,5 @@ package: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 migrate: $(FINAL_BINS)
 	@$(if $(FROM),,echo "usage: make migrate FROM=OLD_DIR DIR=NEW_DIR" >&2; exit 2;) \
 	old=$$(tests/releases/build-release 94d2ae3) && \
-	exec $(B)/cairn migrate "$(call data_path,$(FROM))" "$(call data_path,$(DIR))" "$$old/cairnd" --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) $(ARGS)
+	exec $(B)/cairn migrate "$(call data_path,$(FROM))" "$(call data_path,$(DIR))" "$$old/cairnd" \
+	  --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) $(ARGS)

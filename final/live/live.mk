@@ -4,21 +4,27 @@ $(if $(call needed,live/record),$(eval $(call program,live/record,$(LIVE_RECORDE
 
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
-LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_ingest.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c \
-               %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
-LIVE_ABSENT += chapters/17-operations/security/% chapters/17-operations/backup/% %/backup.pb-c.c
-LIVE_ABSENT += %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c %/sql_functions_crypt.c
-LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) $(patsubst %,final/cli/%.c,sql/cli_answer text/cli_table connection/sql_client)
-LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))) \
-               chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) $(sort $(wildcard final/live/*.c final/live/browser/*.c))
+LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c
+LIVE_ABSENT += %/engine_rocksdb_ingest.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c
+LIVE_ABSENT += %/sql_unicode.c %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c %/sql_functions_crypt.c
+LIVE_ABSENT += chapters/16-etcd/% gen/16-etcd/% $(patsubst %,chapters/17-operations/%/%,demo security backup)
+LIVE_ABSENT += %/backup.pb-c.c %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c
+LAYERS_SRC  := $(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))
+LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) \
+               $(patsubst %,final/cli/%.c,sql/cli_answer text/cli_table connection/sql_client)
+LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(LAYERS_SRC)) chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) \
+               $(sort $(wildcard final/live/*.c final/live/browser/*.c))
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
 comma       := ,
 space       := $(subst ,, )
-COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include
+COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w \
+               $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include
 LINK_LIVE    = NODE_PATH=/usr/share/nodejs emcc -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
-               -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node -s INITIAL_MEMORY=33554432 -s TOTAL_STACK=1048576 \
-               -s EXPORTED_FUNCTIONS=$(subst $(space),$(comma),$(LIVE_CALLS)) -s EXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8
+               -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node \
+               -s INITIAL_MEMORY=33554432 -s TOTAL_STACK=1048576 \
+               -s EXPORTED_FUNCTIONS=$(subst $(space),$(comma),$(LIVE_CALLS)) \
+               -s EXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8
 
 build/live/cluster.js: $(LIVE_OBJ)
 	$(call say,LINK  $@)
@@ -31,5 +37,5 @@ build/live/gen/%.o: build/gen/%.c | headers build/live/include
 	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) $(TO_OBJECT)
 # Headers of the system that are the same for every machine.
 build/live/include: final/live/live.mk
-	$(Q)mkdir -p $@ && ln -sfn /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c /usr/include/utlist.h /usr/include/uthash.h $@
+	$(Q)mkdir -p $@ && ln -sfn $(addprefix /usr/include/,xxhash.h xxh3.h protobuf-c utlist.h uthash.h) $@
 include $(if $(filter build/live/%,$(MAKECMDGOALS)),$(wildcard $(LIVE_OBJ:.o=.d)))

@@ -28,7 +28,8 @@ endef
 list_main_commands = :$(info $(MAIN_COMMANDS))
 
 # The course's commands come first, and the experimental ones last.
-HELP_FILES = exercises/course.mk $(filter-out exercises/course.mk $(QUIC_RULES) %.d,$(MAKEFILE_LIST)) $(QUIC_RULES)
+HELP_FILES = $(filter exercises/%,$(MAKEFILE_LIST)) $(filter-out exercises/% $(QUIC_RULES) %.d,$(MAKEFILE_LIST)) \
+             $(QUIC_RULES)
 
 # $(call list_group,group,title)
 list_group = awk -F ' [|] ' ' \

@@ -119,7 +119,7 @@ def visible_layers(path):
         return ["lib", *chapters[:chapters.index(directory) + 1]]
     beside = ["final"] if directory.startswith("final") else \
         ["tests/harness", "final", directory, directory.removesuffix("/reference")]
-    if directory == "tests/final":  # as in tests/tests.mk: its suites use the clients of a simulated cluster
+    if directory == "tests/final":  # as in tests/suites.mk: its suites use the clients of a simulated cluster
         beside.append("tests/sim")
     return ["lib", *chapters, *beside]
 

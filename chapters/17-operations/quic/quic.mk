@@ -5,10 +5,12 @@ QUIC_DIR := chapters/17-operations/quic
 QUIC_OBJ := $(call object,$(QUIC_SOURCES))
 
 # Search again if the installation is gone, for example because the user's cache was cleared.
-$(if $(wildcard build/openssl/lib),$(if $(shell find -L build/openssl/lib -type l),$(shell rm -f build/openssl/wanted)))
+IS_OPENSSL_GONE := $(if $(wildcard build/openssl/lib),$(shell find -L build/openssl/lib -type l))
+$(if $(IS_DRY_RUN),,$(if $(IS_OPENSSL_GONE),$(shell rm -f build/openssl/wanted)))
 $(call remember,build/openssl/wanted,$(OPENSSL))
 build/openssl/found: build/openssl/wanted $(QUIC_DIR)/find-openssl
-	$(Q)rm -f $@ && CC="$(CC)" sh $(QUIC_DIR)/find-openssl build/openssl "$(call expand_home,$(OPENSSL))" && touch $@
+	$(Q)rm -f $@ && \
+	CC="$(CC)" sh $(QUIC_DIR)/find-openssl build/openssl "$(call expand_home,$(OPENSSL))" && touch $@
 
 COMPILE.$(QUIC_DIR) := $(subst $(BASE),-Ibuild/openssl/include $(BASE),$(COMPILE.chapters/17-operations))
 $(QUIC_OBJ): $(B)/obj/%.o: %.c $(B)/obj/chapters/17-operations/.flags build/openssl/found | headers

@@ -1,0 +1,20 @@
+# Checks and formats the sources.
+
+.PHONY: lint format
+
+LINT_ENV = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
+
+## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (SINCE=commit: only on those that have changed; LINT_TIDY=0: no clang-tidy)
+TOOLS.lint := tests/lint/deps
+lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-sql) \
+      $(filter $(B)/obj/final/cli/%,$(LINKED.cairn))
+	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
+
+## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
+FORMATTED_FOLDERS = lib $(addprefix $(PROJECT)/,host grader paxos) exercises/warmup/given $(PROJECT)/reference/* \
+                    $(addprefix chapters/,* */* */extras/*) final/* final/*/* \
+                    $(addprefix tests/,* */reference */model */lab)
+FILES ?= $(wildcard $(FORMATTED_FOLDERS:%=%/*.[ch]) exercises/labs/stubs/*.c exercises/labs/alternates/*.c)
+format:
+	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
+	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))

@@ -1,0 +1,68 @@
+# Builds the C test suites.
+
+# A folder tests/NAME may have three more with suites: reference/ (white-box tests, which are never graded), model/ (an
+# exhaustive check of a protocol) and lab/ (needs instrumented code, so only `make lab` runs it).
+SUITE_SOURCES := $(wildcard $(patsubst %,tests/%/test_*.c,* */reference */model */lab))
+SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(SUITE_SOURCES))))
+
+# The functions below take a folder of SUITE_DIRS, such as 04-raft/reference.
+suites_in  = $(sort $(wildcard tests/$(1)/test_*.c))
+sources_in = $(wildcard tests/$(1)/*.c)
+
+SUITE_BINS  := $(foreach folder,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(call suites_in,$(folder))))
+LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
+HARNESS_SRC := $(patsubst %,tests/harness/%.c,harness assertions resources property event_log)
+HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
+
+# ---- compiling -----------------------------------------------------------------------------------
+
+# The highest layer that the suites link: their chapter, or lib/ for those of lib and the harness. It is empty for all
+# others (sim, final), which link everything.
+suite_layer = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
+
+suite_includes = tests/harness tests/$(1:/reference=) $(if $(filter final,$(1)),tests/sim)
+suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.tests) \
+                 $(if $(suite_layer),,$(PKG_CFLAGS.final))
+
+$(foreach folder,$(sort harness $(SUITE_DIRS)),\
+  $(eval $(call compile_dir,tests/$(folder),$(TOP),$(call suite_flags,$(folder)),$(call suite_layer,$(folder)))))
+
+# Most tests run once, so optimizing them takes longer than it saves. The models search millions of states.
+UNOPTIMIZED := $(call object,$(filter-out $(wildcard tests/*/model/*.c),$(SUITE_SOURCES)))
+$(UNOPTIMIZED): OBJECT_FLAGS := $(if $(VARIANT),,-O0 $(if $(CLANG),,-Wno-format-truncation))
+
+# ---- linking -------------------------------------------------------------------------------------
+
+# The website's cluster has no etcd API and no HTTP parser, so its suites link the browser's stand-ins for them.
+PAGE_WHOLE = $(filter-out %/node_etcd.o %/http_request.o,$(WHOLE)) \
+             $(call object,$(patsubst %,final/live/browser/%_absent.c,etcd http))
+
+tested_objects = $(if $(suite_layer),$(call upto,OBJ,$(suite_layer)),$(if $(filter live,$(1)),$(PAGE_WHOLE),$(WHOLE)))
+suite_libs     = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE_LIBS)) $(PKG_LIBS.tests)
+
+# Sources from other folders: the browser's runtime for protobufs, the clients of a simulated cluster, the labs' meter,
+# and the code that shortens a failing history.
+borrowed_helpers = $(if $(filter live,$(1)),final/live/browser/protobuf_c.c) \
+                   $(if $(filter final,$(1)),$(wildcard tests/sim/sim_client.c)) \
+                   $(if $(filter %/lab,$(1)),tests/harness/lab_meter.c) \
+                   $(if $(filter 04-raft%,$(1)),chapters/06-simulation/src/shrink.c)
+# Every other source beside the suites is a helper. Those in reference/ also get the helpers of the folder above.
+own_helpers = $(sort $(foreach folder,$(1) $(1:/reference=),\
+                $(filter-out tests/harness/%.c $(call suites_in,$(folder)),$(call sources_in,$(folder)))))
+suite_objects = $(HARNESS_OBJ) $(call object,$(borrowed_helpers) $(own_helpers)) $(tested_objects)
+
+# The suites of a folder are linked into one program, all_suites. Each suite is a symbolic link to it, and the harness
+# runs the tests of the file that the link is named after. A suite that replaces a library's function is linked alone.
+LINKED_ALONE := %/test_env_open_files.c %/test_env_resolver.c %/test_rocksdb_room.c %/test_engine_cold_reads.c
+# $(call suites,folder,sources of its suites,all other objects,libraries)
+define suites
+$(foreach s,$(filter $(LINKED_ALONE),$(2)),$(eval $(call program,$(s:.c=),$(call object,$(s)) $(3),$(4))))
+$(eval $(call program,tests/$(1)/all_suites,$(call object,$(filter-out $(LINKED_ALONE),$(2))) $(3),$(4)))
+$(foreach s,$(filter-out $(LINKED_ALONE),$(2)),$(call remember,$(B)/lists/$(s:.c=),$(call object,$(s)) $(3) $(4)))
+$(patsubst %.c,$(B)/%,$(filter-out $(LINKED_ALONE),$(2))): $(B)/tests/$(1)/all_suites
+	$(Q)ln -sf all_suites $$@
+endef
+
+has_needed_suite = $(strip $(foreach source,$(suites_in),$(call needed,$(source:.c=))))
+suite_rules      = $(call suites,$(1),$(suites_in),$(suite_objects),$(suite_libs))
+$(foreach folder,$(SUITE_DIRS),$(if $(call has_needed_suite,$(folder)),$(eval $(call suite_rules,$(folder)))))
