@@ -442,7 +442,9 @@ static enum status run_steps(struct worker *worker, struct sql_error *error) {
         if (status == STATUS_INVALID || status == STATUS_UNSUPPORTED || too_large ||
             has_run_out_of_space(worker, status))
             return take_back(worker, STATUS_INVALID, error);
-        if (status == STATUS_CORRUPT) return status;
+        /* An adopted job waits for the repair. A client's error must be final. */
+        if (status == STATUS_CORRUPT)
+            return worker->adopted ? status : take_back(worker, status, error);
         if (status == STATUS_NOT_FOUND) return leave_to_others(error); /* finished long ago */
         if (status == STATUS_OK) {
             failures = 0;

@@ -421,3 +421,21 @@ SQL_TEST("6", 0, a_build_that_is_cancelled_between_its_batches_leaves_nothing) {
     }
     build_and_drop(client, "CREATE INDEX by_v ON t (v)");
 }
+
+/* Otherwise another node could finish the index after its client was told of a failure. */
+SQL_TEST("6", 0, a_build_that_meets_a_damaged_row_is_undone) {
+    struct sql_context *context = &client->session->context;
+    struct sql_catalog_name name;
+    struct sql_error error;
+    struct buf key = BUF_INIT;
+    query_succeeds(client, "CREATE TABLE t (id int PRIMARY KEY, v int)");
+    query_succeeds(client, "BEGIN; INSERT INTO t VALUES (1, 10)");
+    assert_ok(sql_catalog_read_name(&context->catalog, NULL, "t", &name, &error), NULL);
+    row_key_prefix(&key, name.table_id, SQL_PRIMARY_INDEX_ID);
+    buf_append_byte(&key, 0xfe);
+    assert_ok(txn_put(context->txn, buf_slice(&key), SLICE_LITERAL("\xff"), NULL), NULL);
+    buf_deinit(&key);
+    query_succeeds(client, "COMMIT");
+    query_fails(client, "CREATE INDEX by_v ON t (v)", "XX001");
+    assert_non_null(strstr(run(client, "SHOW JOBS"), "taken back"));
+}
