@@ -86,8 +86,16 @@ static bool holds_node(const char *dir) {
     return found;
 }
 
+/* `make run PLAIN=1` records itself in the file `chapter`, beside its nodes' directories. */
+static enum status check_not_plain(const char *dir, const char *record, struct error *error) {
+    if (!file_matches(dir, record, "^CH=[^ ]+ PLAIN=1 ")) return STATUS_OK;
+    return error_set(error, STATUS_EXISTS,
+                     "%s holds the data of make run PLAIN=1; choose another directory", dir);
+}
+
 enum status user_path_check_outside_node(const char *dir, struct error *error) {
     char given[PATH_MAX], real[PATH_MAX];
+    TRY(check_not_plain(dir, "chapter", error));
     (void)snprintf(given, sizeof(given), "%s", dir);
     char *above = given;
     while (realpath(above, real) == NULL) {
@@ -105,6 +113,7 @@ enum status user_path_check_outside_node(const char *dir, struct error *error) {
 
 enum status user_path_check_data_dir(const char *dir, bool founds, struct error *error) {
     static const char *const names[] = {"LOCK", "reserve", "spill", "engine/CURRENT", "engine/LOG"};
+    TRY(check_not_plain(dir, "../chapter", error));
     if (holds_node(dir)) return STATUS_OK;
     if (founds) TRY(user_path_check_outside_node(dir, error));
     /* A node writes its process ID before any other file. */

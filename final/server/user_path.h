@@ -18,10 +18,11 @@ enum status user_path_check_file(const char *dir, const char *name, const char *
                                  struct error *error) MUST_CHECK;
 #define USER_PATH_NUMBER "^[0-9]+\n?$"
 
-/* EXISTS if `dir`, which need not exist, is a node's data directory or lies inside one. */
+/* EXISTS if `dir`, which need not exist, is a node's data directory, lies inside one, or holds the
+ * course's plain database. */
 enum status user_path_check_outside_node(const char *dir, struct error *error) MUST_CHECK;
 /* EXISTS if a new node in `dir` would replace a file, or found a cluster inside another node's
- * directory. */
+ * directory, or if `dir` belongs to the plain database. */
 enum status user_path_check_data_dir(const char *dir, bool founds, struct error *error) MUST_CHECK;
 
 #endif
