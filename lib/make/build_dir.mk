@@ -7,7 +7,9 @@
 equal      = $(and $(findstring <$(1)>,<$(2)>),$(findstring <$(2)>,<$(1)>))
 file_holds = $(call equal,$(strip $(file <$(1))),$(strip : $(2)))
 write_file = $(shell mkdir -p $(dir $(1)))$(file >$(1),$(strip : $(2)))
-remember   = $(if $(or $(BARE),$(file_holds)),,$(write_file))
+# A dry run writes nothing. It treats the file as out of date instead, and so shows what a real run would make.
+outdate    = $(eval .PHONY: $(1))$(eval $(1):)
+remember   = $(if $(or $(BARE),$(file_holds)),,$(if $(IS_DRY_RUN),$(outdate),$(write_file)))
 
 # Goals run in parallel, and those files are written before any of them starts. So `clean` can only come last.
 ifeq ($(lastword $(MAKECMDGOALS)),clean)

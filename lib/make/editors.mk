@@ -28,9 +28,11 @@ $(call remember,$(B)/compile_commands.list,$(CURDIR) $(EDITOR_FILES) $(LEARNER) 
 
 # Make writes the file itself, because the text is longer than a shell command may be.
 $(B)/compile_commands.json: $(B)/compile_commands.list
+ifeq ($(IS_DRY_RUN),)
 	$(file >$@.new,[)
 	$(file >>$@.new,$(call json_entry,$(firstword $(EDITOR_FILES))))
 	$(foreach source,$(wordlist 2,$(words $(EDITOR_FILES)),$(EDITOR_FILES)),\
 	  $(file >>$@.new,,$(call json_entry,$(source))))
 	$(file >>$@.new,])
+endif
 	$(Q)mv $@.new $@

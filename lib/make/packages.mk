@@ -17,8 +17,11 @@ WANTED_DEPS := $(foreach path,$(GOAL_PATHS:$(B)/%=%),$(call deps_for,$(path)))
 
 # build/deps.mk holds what pkg-config says, as PKG_CFLAGS.<dir> and PKG_LIBS.<dir>, for the files in INSTALLED_DEPS.
 # That list only grows, so the flags of a layer that has been built stay the same. Make brings an included file up to
-# date before anything else.
-ifeq ($(BARE),)
+# date before anything else, even in a dry run, which therefore gets no rule for it.
+ifneq ($(BARE),)
+else ifneq ($(IS_DRY_RUN),)
+-include build/deps.mk
+else
 include build/deps.mk
 DEPS_FILES := $(filter $(WANTED_DEPS) $(INSTALLED_DEPS),$(ALL_DEPS))
 is_current := $(call equal,$(INSTALLED_DEPS) $(DEPS_CACHE),$(DEPS_FILES) $(wildcard $(DEPS_CACHE)))
