@@ -405,7 +405,7 @@ static bool stop_and_start(struct local_cluster *cluster, unsigned node) {
 }
 
 /* Drains the node first, and gives it back the membership state that it had. A gateway is restarted
- * at once. */
+ * at once. On a full disk, it goes on without the record that lets a later command finish. */
 static enum status restart_one(struct local_cluster *cluster, unsigned node) {
     struct cli_connection *connection = cluster->connection;
     const struct cli_start_options *options = cluster->options;
@@ -419,7 +419,9 @@ static enum status restart_one(struct local_cluster *cluster, unsigned node) {
         TRY(cli_await_all_up(connection, id, options->wait_s, options->force, &needs_drain));
     if (!cli_record_write(cluster->dir, node, ".restarting",
                           needs_drain ? CLI_RESTART_DRAINED : CLI_RESTART_BEGUN))
-        return error_set(&connection->error, STATUS_IO, "node %" PRIu64 " was not restarted", id);
+        fprintf(stderr,
+                "cairn: warning: if this restart is interrupted, run cairn cluster start%s\n",
+                needs_drain ? ", and cairn node resume for the node that is left drained" : "");
     if (needs_drain) {
         TRY(cli_set_standing(connection, id, NODE_DRAINING));
         TRY(cli_await_standing(connection, id, NODE_DRAINING, options->wait_s));

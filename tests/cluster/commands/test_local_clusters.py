@@ -187,6 +187,20 @@ def only_a_founded_cluster_starts_without_its_record():
 
 
 @test
+def a_cluster_restarts_without_recording_its_progress():
+    cluster = LocalCluster(nodes=1).start()
+    before = cluster.pids()
+    program = cairn_with_script("ulimit -f unlimited")  # only cairn cannot write
+    code, text = run_program([program, "cluster", "restart", f"--dir={cluster.directory}"], preexec_fn=forbid_writes)
+    try:
+        equal(0, code, text)
+        within(text, "if this restart is interrupted", "node 1 stopped", "node 1 serves")
+        assert before != cluster.pids()
+    finally:
+        cluster.stop()
+
+
+@test
 def the_cairnd_beside_cairn_decides_whether_quic_is_built_in():
     cluster = LocalCluster(nodes=1).start("--secure")
     restart, pids = ["cluster", "restart", "--transport=quic", f"--dir={cluster.directory}"], cluster.pids()
