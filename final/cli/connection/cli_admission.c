@@ -61,12 +61,15 @@ void cli_admit_cluster(struct cli_connection *connection, uint64_t cluster_id) {
     if (connection->rpc.self.cluster_id == 0) connection->rpc.self.cluster_id = cluster_id;
 }
 
-void cli_admit_cluster_at(struct cli_connection *connection, unsigned port) {
-    if (!goes_by_cluster(&connection->target) || connection->rpc.self.cluster_id != 0) return;
+bool cli_admit_cluster_at(struct cli_connection *connection, unsigned port) {
+    if (!goes_by_cluster(&connection->target)) return true;
     struct candidate node;
     candidate_init(&node, connection, port);
-    cli_admit_cluster(connection, cluster_of(connection, &node));
+    uint64_t known_id = connection->rpc.self.cluster_id, id = cluster_of(connection, &node);
     arena_deinit(&node.arena);
+    if (known_id == 0 || (id != 0 && connection->target.reach == CLI_REACH_SAME_CLUSTER))
+        connection->rpc.self.cluster_id = id;
+    return known_id == 0 || id == 0 || id == known_id;
 }
 
 /* If the node advertises the port at which it was asked, its host is another name for --host. */

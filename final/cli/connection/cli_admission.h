@@ -11,8 +11,9 @@ enum status cli_admit(struct cli_connection *connection, unsigned port,
                       struct error *error) MUST_CHECK;
 /* The command has reached this cluster. From now on, the nodes of any other are refused. */
 void cli_admit_cluster(struct cli_connection *connection, uint64_t cluster_id);
-/* The same for the cluster at this port, after a connection that does not tell its ID. */
-void cli_admit_cluster_at(struct cli_connection *connection, unsigned port);
+/* The same for the cluster at this port, after a connection that does not tell its ID. False if
+ * it is another than the one reached before; at a port that the user named, it replaces that. */
+bool cli_admit_cluster_at(struct cli_connection *connection, unsigned port);
 /* Whether `address` is that of --host and `port`. `node` has listed it, when asked at
  * `asked_port`. */
 bool cli_address_is_of(const struct cli_target *target, unsigned port, const char *address,

@@ -30,7 +30,8 @@ struct cli_connection *cli_connection_open(const struct cli_target *target, cons
     connection->metrics = metrics_new();
     rpc_context_init(&connection->rpc, connection->env, connection->metrics);
     arena_init(&connection->arena, 0);
-    if (target->reach == CLI_REACH_FIRST_CLUSTER) cli_admit_cluster_at(connection, target->port);
+    if (target->reach == CLI_REACH_FIRST_CLUSTER)
+        (void)cli_admit_cluster_at(connection, target->port);
     return connection;
 }
 

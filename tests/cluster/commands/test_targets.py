@@ -118,6 +118,30 @@ def a_stopped_cluster_in_data_lends_its_port_to_one_cluster():
         run("cluster", "stop")
 
 
+def crash(cluster):
+    """Unlike a node that is stopped, it sends its clients no error."""
+    os.kill(cluster.pid(1), signal.SIGKILL)
+    until("the node has ended", lambda: "no node of" in cluster.run("status")[1])
+
+
+@test
+def a_prompt_does_not_move_unasked_to_another_cluster_at_its_port():
+    first = LocalCluster(nodes=1).start()
+    other, terminal = LocalCluster(nodes=1, port=first.port), Terminal(temporary_directory(), os.environ)
+    try:
+        converse(terminal, f"{CAIRN} sql --port={first.port}\n", "cairn=> ")
+        crash(first)
+        first.start()
+        within(converse(terminal, "SELECT 111 * 111;\n", "cairn=> "), "12321")
+        crash(first)
+        filled(other.start())
+        within(converse(terminal, "DROP TABLE kept;\n", "cairn=> "), "another cluster", "not sent")
+        within(converse(terminal, "TABLE kept;\n", "cairn=> "), "(1 row)")
+    finally:
+        os.close(terminal.fd)
+        other.stop()
+
+
 @test
 def status_finds_a_lone_survivor_and_blames_only_ports_that_listen():
     cluster, elsewhere = LocalCluster().start("--secure"), temporary_directory()
