@@ -210,7 +210,8 @@ TEST("2.3", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     sends_decide(&part, 0);
     expect_read(NOTHING, "lime", "A write to \"lime\" was prepared, and DECIDE said: aborted");
     expect_answer(OUTCOME(ABANDONED), sends_prepare(&part),
-                  "A transaction was aborted, and a duplicate of its PREPARE arrives");
+                  "A transaction was aborted. A duplicate of its PREPARE arrives, which must find "
+                  "the record under its commit_id");
     stage_close();
 }
 
