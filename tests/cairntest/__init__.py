@@ -15,6 +15,7 @@ The runner    check: @test, assertions, main
 Ports         ports
 Clusters      processes (cairnd), local_cluster (cairn cluster), secure (with TLS), stir (moves leaders),
               prompt_node and group_cluster (chapter nodes)
-Clients       pgwire (SQL), etcd_tools, browser
+Clients       pgwire (SQL), etcd_tools, browser, typist (a program at a terminal)
+Workloads     workload (client threads), bank
 Other servers postgres, kubernetes, collector (OpenTelemetry)
 """

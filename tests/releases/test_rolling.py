@@ -2,7 +2,7 @@
 import functools
 import os
 
-from bank import Bank
+from cairntest.bank import LedgerBank
 from cairntest.check import equal, fails, say, within
 from cairntest.processes import TABLES, until
 from releases import (LAYOUTS, LEVEL_0, NEWEST, ReleaseNode, cairn, check_keys, cluster_of, expected,
@@ -79,7 +79,7 @@ def three_nodes_of_release_n_roll_forward_and_back_and_are_upgraded_without_losi
             cairn(cluster, 0, "sql", "-c", f"CREATE TABLE {name} (id int PRIMARY KEY)")
             cairn(cluster, 0, "sql", "-c", f"INSERT INTO {name} SELECT generate_series(1, {rows})")
             cairn(cluster, 0, "sql", "-c", f"ANALYZE {name}")
-        with Bank(cluster) as bank:
+        with LedgerBank(cluster) as bank:
             roll(cluster, bank, [NEW, release] * ROUNDS + [NEW], change_a_key_and_try_to_upgrade)
             equal([(NEWEST, level, level)] * 3, levels(cluster))
             cairn(cluster, 0, "cluster", "upgrade")
@@ -132,7 +132,7 @@ def three_nodes_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer
             within(cairn(cluster, 1, "cluster", "upgrade"), "supports only feature level 0")
 
     with cluster_of(OLD, flags=["--range-size=128K"]) as cluster:
-        with Bank(cluster) as bank:
+        with LedgerBank(cluster) as bank:
             roll(cluster, bank, [NEW, OLD] * ROUNDS + [NEW], an_old_node_prevents_the_upgrade)
             cairn(cluster, 0, "cluster", "upgrade")
             equal([(NEWEST,) * 3] * 3, levels(cluster))
@@ -150,7 +150,7 @@ def three_nodes_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer
 @with_binaries
 def snapshots_travel_from_each_release_to_the_other():
     with cluster_of(OLD, flags=["--placed-by-hand", "--leaders-apart"]) as cluster:
-        with Bank(cluster) as bank:
+        with LedgerBank(cluster) as bank:
             def move_and_lead(source, target):
                 """A new replica is filled by a snapshot; as the leader it then serves every read."""
                 for number in ("1", TABLES):

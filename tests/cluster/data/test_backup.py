@@ -10,12 +10,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cairntest import pgwire
+from cairntest.bank import TOTAL
 from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.postgres import program
 from cairntest.processes import BUILD, CAIRN, ROOT, Cluster, mount_small, run_program, spawn, temporary_directory, until
 from cairntest.secure import run, secure_cluster
-from helpers.bank import TOTAL, Bank, disturb
-from helpers.failover import Client
+from cairntest.workload import Client
+from helpers.bank import Bank, disturb
 from helpers.feeds import NOW, is_collected
 from helpers.nodes import cairn, metric
 

@@ -7,10 +7,11 @@ import tempfile
 import time
 
 from cairntest import pgwire
+from cairntest.bank import TOTAL
 from cairntest.check import equal, fails, python_with, say, soak, test, within
 from cairntest.postgres import Postgres, program
 from cairntest.processes import CAIRN, ROOT, Cluster, run_program, spawn, until
-from helpers.bank import TOTAL, Bank, disturb
+from helpers.bank import Bank, disturb
 from helpers.feeds import NOW, brief, is_collected, messages_of, run_feed
 
 ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))

@@ -8,27 +8,24 @@ import os
 import random
 import signal
 import statistics
-import threading
 import time
 
 from cairntest import pgwire
 from cairntest.check import equal, say
 from cairntest.processes import SLOW, TABLES, until
+from cairntest.workload import NOT_DONE, UNKNOWN, Client, SharedState
 
 ROUNDS = int(os.environ.get("CLUSTER_ROUNDS", "6"))
 WRITERS_PER_NODE = 2
 GAP_MEDIAN_S, GAP_WORST_S = 1.0, 2.0
-NOT_DONE = ("40001", "57P03", "57P01")  # the statement had no effect; a client may try again
-UNKNOWN = ("40003",)
 KEYED, PLAIN, BOTH = "keyed", "plain", "both"
 
 
-class Books:
+class Books(SharedState):
     """What the clients know, shared by their threads."""
 
     def __init__(self):
-        self.lock = threading.Lock()
-        self.stopping = threading.Event()
+        super().__init__()
         self.acknowledged = {KEYED: set(), PLAIN: set(), BOTH: set()}
         self.unknown = {KEYED: set(), PLAIN: set(), BOTH: set()}
         self.refused = {}  # SQLSTATE: count
@@ -36,11 +33,6 @@ class Books:
         self.recent = []  # keys of the last acknowledged rows, to be read elsewhere
         self.counter = 0  # the largest value acknowledged or read
         self.counter_writes = self.reads = 0
-        self.problems = []
-
-    def fail(self, what):
-        with self.lock:
-            self.problems.append(what)
 
     def ack(self, kind, key):
         with self.lock:
@@ -57,43 +49,6 @@ class Books:
     def refuse(self, sqlstate):
         with self.lock:
             self.refused[sqlstate] = self.refused.get(sqlstate, 0) + 1
-
-
-class Client(threading.Thread):
-    """Repeats `step` on a connection to its node; reconnects while the node is down."""
-
-    def __init__(self, books, nodes, seed):
-        super().__init__(daemon=True)
-        self.books, self.nodes, self.random = books, nodes, random.Random(seed)
-        self.connection = None
-        self.steps = 0  # that ended well
-        self.began = 0.0  # when the last of these began
-
-    def run(self):
-        while not self.books.stopping.is_set():
-            try:
-                self.connect()
-                began = time.monotonic()
-                if self.step():
-                    self.began, self.steps = began, self.steps + 1
-            except (pgwire.Lost, pgwire.PgError) as problem:
-                self.connection = None
-                sqlstate = getattr(problem, "sqlstate", None)
-                if sqlstate not in (None, "57P03", "57P01"):
-                    self.books.fail(f"{self.name}: {problem}")
-                self.books.stopping.wait(0.02)
-            except Exception as problem:  # a client that dies silently would make the test pass
-                self.books.fail(f"{self.name}: {type(problem).__name__}: {problem}")
-                self.connection = None
-                self.books.stopping.wait(0.2)
-
-    def connect(self):
-        if self.connection is None or self.connection.closed:
-            node = self.random.choice(self.nodes)
-            self.connection = node.connect(timeout_s=60 * SLOW)
-
-    def progressed_since(self, moment):
-        return self.began > moment
 
 
 class Writer(Client):

@@ -4,7 +4,8 @@ import time
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import SLOW, Cluster, until
-from helpers.failover import NOT_DONE, UNKNOWN, Books, Client
+from cairntest.workload import NOT_DONE, UNKNOWN, Client
+from helpers.failover import Books
 
 JOBS, COUNTERS, PRIORITIES = 30, 10, 3
 SCHEMA = f"""
