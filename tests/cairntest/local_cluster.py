@@ -11,13 +11,14 @@ from cairntest.check import equal
 
 
 class LocalCluster:
-    def __init__(self, nodes: int = 3, port: int | None = None) -> None:
+    def __init__(self, nodes: int = 3, port: int | None = None, program: str = processes.CAIRN) -> None:
+        self.program = program
         self.cluster = processes.Cluster(nodes)  # it ends the nodes with the program
         self.directory, self.size, self.port = self.cluster.directory, nodes, port or self.cluster.port
         self.pids = self.cluster.pids
 
     def run(self, *words: str, **options: Any) -> tuple[int, str]:
-        code, text = processes.run_program([processes.CAIRN, *words, f"--dir={self.directory}"], 120, **options)
+        code, text = processes.run_program([self.program, *words, f"--dir={self.directory}"], 120, **options)
         return code, text
 
     def cairn(self, *words: str, status: int = 0, **options: Any) -> str:

@@ -18,9 +18,10 @@ def program(name: str) -> str:
 class Postgres:
     """Has a superuser and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
 
-    def __init__(self, *settings: str, directory: str = "", superuser: str = "cairn", ctype: str = "C") -> None:
+    def __init__(self, *settings: str, directory: str = "", superuser: str = "cairn", ctype: str = "C",
+                 port: int = 0) -> None:
         """Each setting is name=value. fsync is off unless one turns it on. Data in `directory` is used again."""
-        self.directory, self.superuser, self.ctype = directory, superuser, ctype
+        self.directory, self.superuser, self.ctype, self.fixed_port = directory, superuser, ctype, port
         self.flags = [f"--{setting}" for setting in settings]
 
     def __enter__(self) -> "Postgres":
@@ -34,7 +35,7 @@ class Postgres:
                                       "--no-sync", "--locale=C", f"--lc-ctype={self.ctype}", "--encoding=UTF8"],
                                      300, user=user, cwd=directory)
             assert code == 0, text
-        self.port = free_ports(1)
+        self.port = self.fixed_port or free_ports(1)
         self.process = spawn([program("postgres"), "-D", directory, "-k", directory, "-h", "127.0.0.1", "-F",
                               "-p", str(self.port), "-c", "timezone=UTC", *self.flags],
                              user=user, cwd=directory, stderr=subprocess.DEVNULL)
