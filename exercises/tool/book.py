@@ -133,7 +133,7 @@ def written_pages():
     found = []
     for pattern in ("*.md", "chapters/*/*.md", "chapters/*/solutions/*.md", "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
                     "exercises/project/*/*.md", "exercises/project/challenges/*/*.md",
-                    "chapters/*.md", "lib/*.md", "diagrams/*.md"):
+                    "chapters/*.md"):
         found += [os.path.relpath(path, ROOT) for path in glob.glob(os.path.join(ROOT, pattern))]
     return sorted(page for page in found if not re.match(r"exercises/project/(src|saved)/", page))
 
