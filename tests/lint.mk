@@ -13,7 +13,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-s
 ## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
 FORMATTED_FOLDERS = lib $(addprefix $(PROJECT)/,host grader paxos) exercises/warmup/given $(PROJECT)/reference/* \
                     $(addprefix chapters/,* */* */extras/*) final/* final/*/* \
-                    $(addprefix tests/,* */reference */model */lab)
+                    $(addprefix tests/,* */reference */model */lab sim/*)
 FILES ?= $(wildcard $(FORMATTED_FOLDERS:%=%/*.[ch]) exercises/labs/stubs/*.c exercises/labs/alternates/*.c)
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))

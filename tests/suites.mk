@@ -2,14 +2,18 @@
 
 # A folder tests/NAME may have three more with suites: reference/ (white-box tests, which are never graded), model/ (an
 # exhaustive check of a protocol) and lab/ (needs instrumented code, so only `make lab` runs it).
-SUITE_SOURCES := $(wildcard $(patsubst %,tests/%/test_*.c,* */reference */model */lab))
-SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(SUITE_SOURCES))))
+# The sources of tests/sim are in folders by subject, but it counts as one folder and its programs lie side by side.
+SUITE_SOURCES := $(wildcard $(patsubst %,tests/%/test_*.c,* */reference */model */lab sim/*))
+program_of     = $(basename $(if $(filter tests/sim/%,$(1)),tests/sim/$(notdir $(1)),$(1)))
+programs_of    = $(foreach source,$(1),$(call program_of,$(source)))
+SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(call programs_of,$(SUITE_SOURCES)))))
 
 # The functions below take a folder of SUITE_DIRS, such as 04-raft/reference.
-suites_in  = $(sort $(wildcard tests/$(1)/test_*.c))
-sources_in = $(wildcard tests/$(1)/*.c)
+source_folders = tests/$(1) $(if $(filter sim,$(1)),tests/sim/*)
+suites_in      = $(sort $(wildcard $(source_folders:%=%/test_*.c)))
+sources_in     = $(wildcard $(source_folders:%=%/*.c))
 
-SUITE_BINS  := $(foreach folder,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(call suites_in,$(folder))))
+SUITE_BINS  := $(foreach folder,$(SUITE_DIRS),$(addprefix $(B)/,$(call programs_of,$(call suites_in,$(folder)))))
 LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
 HARNESS_SRC := $(patsubst %,tests/harness/%.c,harness assertions resources property event_log)
 HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
@@ -20,12 +24,13 @@ HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
 # others (sim, final), which link everything.
 suite_layer = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
 
-suite_includes = tests/harness tests/$(1:/reference=) $(if $(filter final,$(1)),tests/sim)
+suite_includes = tests/harness tests/$(1:/reference=) $(if $(filter final sim,$(1)),tests/sim/helpers)
 suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.tests) \
                  $(if $(suite_layer),,$(PKG_CFLAGS.final))
 
 $(foreach folder,$(sort harness $(SUITE_DIRS)),\
   $(eval $(call compile_dir,tests/$(folder),$(TOP),$(call suite_flags,$(folder)),$(call suite_layer,$(folder)))))
+COMPILED += $(wildcard tests/sim/*/*.c)
 
 # Most tests run once, so optimizing them takes longer than it saves. The models search millions of states.
 UNOPTIMIZED := $(call object,$(filter-out $(wildcard tests/*/model/*.c),$(SUITE_SOURCES)))
@@ -43,7 +48,7 @@ suite_libs     = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOL
 # Sources from other folders: the browser's runtime for protobufs, the clients of a simulated cluster, the labs' meter,
 # and the code that shortens a failing history.
 borrowed_helpers = $(if $(filter live,$(1)),final/live/browser/protobuf_c.c) \
-                   $(if $(filter final,$(1)),$(wildcard tests/sim/sim_client.c)) \
+                   $(if $(filter final,$(1)),$(wildcard tests/sim/helpers/sim_client.c)) \
                    $(if $(filter %/lab,$(1)),tests/harness/lab_meter.c) \
                    $(if $(filter 04-raft%,$(1)),chapters/06-simulation/src/shrink.c)
 # Every other source beside the suites is a helper. Those in reference/ also get the helpers of the folder above.
@@ -56,13 +61,15 @@ suite_objects = $(HARNESS_OBJ) $(call object,$(borrowed_helpers) $(own_helpers))
 LINKED_ALONE := %/test_env_open_files.c %/test_env_resolver.c %/test_rocksdb_room.c %/test_engine_cold_reads.c
 # $(call suites,folder,sources of its suites,all other objects,libraries)
 define suites
-$(foreach s,$(filter $(LINKED_ALONE),$(2)),$(eval $(call program,$(s:.c=),$(call object,$(s)) $(3),$(4))))
+$(foreach s,$(filter $(LINKED_ALONE),$(2)),\
+  $(eval $(call program,$(call program_of,$(s)),$(call object,$(s)) $(3),$(4))))
 $(eval $(call program,tests/$(1)/all_suites,$(call object,$(filter-out $(LINKED_ALONE),$(2))) $(3),$(4)))
-$(foreach s,$(filter-out $(LINKED_ALONE),$(2)),$(call remember,$(B)/lists/$(s:.c=),$(call object,$(s)) $(3) $(4)))
-$(patsubst %.c,$(B)/%,$(filter-out $(LINKED_ALONE),$(2))): $(B)/tests/$(1)/all_suites
+$(foreach s,$(filter-out $(LINKED_ALONE),$(2)),\
+  $(call remember,$(B)/lists/$(call program_of,$(s)),$(call object,$(s)) $(3) $(4)))
+$(addprefix $(B)/,$(call programs_of,$(filter-out $(LINKED_ALONE),$(2)))): $(B)/tests/$(1)/all_suites
 	$(Q)ln -sf all_suites $$@
 endef
 
-has_needed_suite = $(strip $(foreach source,$(suites_in),$(call needed,$(source:.c=))))
+has_needed_suite = $(strip $(foreach source,$(suites_in),$(call needed,$(call program_of,$(source)))))
 suite_rules      = $(call suites,$(1),$(suites_in),$(suite_objects),$(suite_libs))
 $(foreach folder,$(SUITE_DIRS),$(if $(call has_needed_suite,$(folder)),$(eval $(call suite_rules,$(folder)))))

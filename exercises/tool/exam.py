@@ -1,4 +1,4 @@
-"""`make exam`: lays the files of the examination (paper.py), and has the examiner, tests/sim/sitting.h, judge them.
+"""`make exam`: lays the files of the examination (paper.py), and has the examiner, tests/sim/helpers/sitting.h, judge them.
 
 Each part is an overlay of its own over the reference, so that a failure names its part. It meets the simulator first, whose
 failures are films, and then the tests that the paper names. Who passes all parts is examined once more with all of them
@@ -27,7 +27,7 @@ from overlay import CORES, WARNINGS, Overlay, build, plain_environment, tell_edi
 from project_limits import shorten
 
 EXAMINER, TEST = "tests/sim/test_sim_examiner", "every_history_keeps_every_promise"
-CALM, SEEDS = 0, 60  # the history without faults (tests/sim/sitting_script.h), and how many follow it
+CALM, SEEDS = 0, 60  # the history without faults (tests/sim/helpers/sitting_script.h), and how many follow it
 DESK = SimpleNamespace(learner=f"{LEARNERS}/exam/src", marks=f"{LEARNERS}/exam/src/.cairn")
 RESULTS = f"{WORK}/exam"
 EDITED = "your files were edited while they were examined: make exam"

@@ -5,7 +5,7 @@ do the node of the simulated cluster (--film=FILE) and film_cluster.py. Each lin
   kind      message: an arrow. fault, note or end: a sentence across all lanes. round or others: the events `inside`, folded
             unless `open`. Any other kind is a label in one lane: disk, timer, role and log have styles of their own.
             Raft's suites write timeout, deliver, propose, read, sync, crash, start, compact and change; the cluster writes elect,
-            follow, put, get, crash, start, cut, heal, lie, stall and check; the examiner (tests/sim/sitting.h) has more.
+            follow, put, get, crash, start, cut, heal, lie, stall and check; the examiner (tests/sim/helpers/sitting.h) has more.
   node      in whose lane it happens, counted from 1; of a message, the sender. says: a sentence about it
   word      its label, if the kind does not tell; detail: more text for the label; at_ns: when it was
   to, lost, held    of a message: the receiver's lane, and whether the arrow ends before it. A lost disk operation is struck out.

@@ -18,11 +18,20 @@ def layers() -> list[str]:
 
 
 def layer_of(path: str) -> str:
-    """The layer that contains a file. For a file outside all layers, such as a test, its directory."""
+    """The layer that contains a file. For a file outside all layers, such as a test, its directory.
+
+    The folders of tests/sim count as one."""
     parts = path.split("/")
-    if parts[0] == "chapters":
+    if parts[0] == "chapters" or parts[:2] == ["tests", "sim"]:
         return "/".join(parts[:2])
     return parts[0] if parts[0] in ("lib", "final") else os.path.dirname(path)
+
+
+def suite_source(program: str) -> str:
+    """The source of a suite such as tests/01-wal/test_wal. Those of tests/sim are in folders by subject."""
+    folder, name = os.path.split(program)
+    by_subject = glob.glob(f"{folder}/*/{name}.c") if folder == "tests/sim" else []
+    return by_subject[0] if by_subject else f"{program}.c"
 
 
 def sources(layer: str, suffixes: tuple[str, ...] = SOURCE_SUFFIXES) -> list[str]:

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import blocks
 import clone
 import excerpts
+import layout
 import links
 import owners
 import rules
@@ -43,7 +44,8 @@ def goals_of(page):
     used, far = reach(page)
     commands = commands_of(page)
     programs = [f"{name}/node" for name in used if os.path.exists(f"chapters/{name}/node.c")]
-    programs += [path for path in re.findall(r"\bbuild/(tests/[\w/-]+)", commands) if os.path.exists(f"{path}.c")]
+    programs += [path for path in re.findall(r"\bbuild/(tests/[\w/-]+)", commands)
+                 if os.path.exists(layout.suite_source(path))]
     if GRADES.search(commands):
         programs += [f"tests/{suite}" for name in used if name in with_holes() for suite in Chapter(name).suites]
     project = ["project-objects"] if re.search(r"\bmake\b.* (project|challenge|warmup)", commands) else []

@@ -25,6 +25,7 @@ from concurrent.futures import ThreadPoolExecutor
 import cfile
 import grade
 import grading
+import layout
 from chapter import BUILD, WORK, Chapter, Trouble, read, with_patches, write
 from overlay import CORES, Overlay, build_reference
 
@@ -46,7 +47,7 @@ class Patch:
             raise Trouble(f"{path}: opens with two lines, a sentence and what a user would lose")
         self.title, self.loss = head[0], " ".join(line.strip() for line in head[1:] if line.strip())
         self.suites = " ".join(named).split() or chapter.suites
-        missing = [suite for suite in self.suites if not os.path.exists(f"tests/{suite}.c")]
+        missing = [suite for suite in self.suites if not os.path.exists(layout.suite_source(f"tests/{suite}"))]
         if missing:
             raise Trouble(f"{path}: there is no tests/{missing[0]}.c")
         self.graded = bool(chapter.holes) and not named
@@ -72,6 +73,7 @@ class Patch:
         """The suite that holds the test, and the helpers beside it. A test that a macro made for several engines is
         found without its first word; if that is nowhere either, any suite may hold it."""
         folders = sorted({os.path.dirname(suite) for suite in self.suites})
+        folders += ["sim/*"] * ("sim" in folders)
         files = [path for folder in folders for path in sorted(glob.glob(f"tests/{folder}/*.[ch]"))]
         names = {test.replace(" ", "_"), "_".join(test.split()[1:])} - {""}
         holders = [path for path in files if any(name in read(path) for name in names)]

@@ -280,8 +280,10 @@ def select(options, env, tally):
         chosen += [job._replace(command=job.program, settings="") for job in runs[:1]]
         for job in jobs:
             if job.is_suite and job.tier in ("test", "breadth"):
-                sources = glob.glob(f"{os.path.relpath(job.program, options.build)}.c")
-                for suite in (f"{options.build}/{source[:-2]}" for source in sources):
+                folder, pattern = os.path.split(os.path.relpath(job.program, options.build))
+                sources = glob.glob(f"{folder}/{pattern}.c")
+                sources += glob.glob(f"{folder}/*/{pattern}.c") if folder == "tests/sim" else []  # by subject
+                for suite in (f"{options.build}/{folder}/{os.path.basename(source)[:-2]}" for source in sources):
                     suites[suite] = job._replace(command=suite, seconds=job.seconds / len(sources))
             elif job.tier in tiers and job not in runs:
                 chosen.append(job)

@@ -53,7 +53,7 @@ CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
              *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path)),
-             *sorted(glob.glob("tests/*/lab"))]
+             *sorted(glob.glob("tests/*/lab")), *sorted(path.rstrip("/") for path in glob.glob("tests/sim/*/"))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
 PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",
@@ -119,8 +119,8 @@ def visible_layers(path):
         return ["lib", *chapters[:chapters.index(directory) + 1]]
     beside = ["final"] if directory.startswith("final") else \
         ["tests/harness", "final", directory, directory.removesuffix("/reference")]
-    if directory == "tests/final":  # as in tests/suites.mk: its suites use the clients of a simulated cluster
-        beside.append("tests/sim")
+    if directory in ("tests/final", "tests/sim"):  # as in tests/suites.mk
+        beside.append("tests/sim/helpers")
     return ["lib", *chapters, *beside]
 
 
