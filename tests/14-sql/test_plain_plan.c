@@ -15,7 +15,7 @@
     "CREATE TABLE notes (n int PRIMARY KEY, author int, topic text); INSERT INTO notes VALUES "    \
     "(1, 3, 'goto'), (2, 1, 'engines'), (3, 3, 'paths'), (4, NULL, 'anonymous');"
 
-enum { ROWS_MAX = 1000 };
+enum { ROWS_MAX = 1000, STACK_GROWTH_BYTES_MAX = 64 * 1024 };
 
 static struct error error;
 
@@ -117,6 +117,7 @@ struct fake_input {
     char text[16];            /* reused for each row, as a scan reuses its page */
     struct sql_datum row[3];
     int64_t value_of_null; /* what a NULL in k holds, which means nothing */
+    uintptr_t first_frame; /* the stack's position in the first call */
     bool has_ended;
 };
 
@@ -124,6 +125,11 @@ struct fake_input {
 static enum status fake_next(struct plain_operator *op, bool *found, struct error *failure) {
     struct fake_input *fake = (struct fake_input *)op;
     assert_holds(0, !fake->has_ended, "an input's next was called again after its end or an error");
+    uintptr_t frame = (uintptr_t)__builtin_frame_address(0);
+    if (fake->first_frame == 0) fake->first_frame = frame;
+    assert_holds(0, frame + STACK_GROWTH_BYTES_MAX > fake->first_frame,
+                 "the stack grows with each skipped row, so a large table would overflow it; "
+                 "use a loop instead of recursion");
     fake->has_ended = *fake->rest == '\0' || *fake->rest == '!';
     *found = !fake->has_ended;
     if (*fake->rest == '!') return error_set(failure, STATUS_UNAVAILABLE, "the input has failed");
@@ -148,6 +154,21 @@ static struct plain_operator *input_of(struct plain_sql *db, const char *rows) {
         .next = fake_next, .db = db, .scope = {columns, 2}, .row = fake->row};
     fake->rest = rows;
     return &fake->op;
+}
+
+/* Puts thousands of copies of a row in front of an input's rows. */
+static void prepend_many(struct plain_operator *input, const char *row) {
+    enum { COPIES = 5000 };
+    struct fake_input *fake = (struct fake_input *)input;
+    struct buf rows = BUF_INIT;
+    note("%d rows [%s] come first", COPIES, row);
+    for (size_t i = 0; i < COPIES; i++) {
+        buf_append_string(&rows, row);
+        buf_append_byte(&rows, ' ');
+    }
+    buf_append_string(&rows, fake->rest);
+    fake->rest = arena_string(input->db->arena, buf_slice(&rows));
+    buf_deinit(&rows);
 }
 
 /* ---- scan ----------------------------------------------------------------------------------- */
@@ -238,6 +259,12 @@ OPERATOR_TEST("9.2", 2, null_does_not_pass_a_filter) {
 OPERATOR_TEST("9.2", 2, a_filter_ends_with_its_input) {
     assert_rows(2, "", filter_of(db, "", "true"));
     assert_rows(2, "", filter_of(db, "1|a", "1 / k > 1"));
+}
+
+OPERATOR_TEST("9.2", 2, a_filter_can_skip_thousands_of_rows) {
+    struct plain_operator *filter = filter_of(db, "5|b", "k > 4");
+    prepend_many(filter->input, "1|a");
+    assert_rows(2, "5|b", filter);
 }
 
 OPERATOR_TEST("9.2", 0, a_filter_passes_on_errors) {
@@ -350,6 +377,12 @@ OPERATOR_TEST("9.5", 3, either_input_of_a_join_may_be_empty) {
     assert_rows(3, "", join_of(db, "", "0|x", 0));
     assert_rows(3, "", join_of(db, "0|a 1|b", "", 0));
     assert_rows(3, "", join_of(db, "", "", 0));
+}
+
+OPERATOR_TEST("9.5", 3, a_join_can_skip_thousands_of_rows) {
+    struct plain_operator *join = join_of(db, "5|b", "5|x", 0);
+    prepend_many(join->input, "1|a");
+    assert_rows(3, "5|b|5|x", join);
 }
 
 OPERATOR_TEST("9.5", 0, a_join_passes_on_errors) {
