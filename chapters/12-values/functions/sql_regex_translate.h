@@ -10,8 +10,8 @@
 
 #define SQL_REGEX_TOO_COMPLEX "regular expression is too complex"
 
-/* The numbers of the callouts in a translated pattern. They stand so close that no match runs long
- * between two of them. */
+/* The numbers of the PCRE2 callouts in a translated pattern. Callouts are frequent enough that a
+ * match never runs for long between two of them. */
 enum sql_regex_callout {
     CALLOUT_STEP = 1,
     CALLOUT_ATTEMPT,        /* at the beginning: a match is tried from here */
@@ -30,13 +30,13 @@ struct sql_regex_lookbehind {
 struct sql_regex_pattern {
     struct slice text;
     uint32_t flags;       /* PCRE2's options */
-    uint32_t groups;      /* that capture */
+    uint32_t groups;      /* the number of capturing groups */
     const bool *shortest; /* non-greedy? [0] is the whole pattern, the groups follow */
     size_t choices_end;   /* where in `text` the last group with alternatives ends; 0: none has */
     bool refers_back;
     const struct sql_regex_lookbehind *lookbehinds;
     uint32_t lookbehind_count;
-    /* With the lookbehinds left in `text`. NULL if lookbehind_count is 0. */
+    /* The same pattern with the lookbehinds left in `text`. NULL if lookbehind_count is 0. */
     const struct sql_regex_pattern *in_one_piece;
 };
 

@@ -12,14 +12,17 @@ struct sql_template {
     bool quoted; /* within double quotes */
 };
 
-/* 54000 if the text is too long for a template. */
+/* Starts to read `text` as a template. Fails with 54000 if the text is too long. */
 enum status sql_template_open(struct slice text, struct sql_template *out,
                               struct sql_error *error) MUST_CHECK;
-/* Takes `word`, which is in upper case, if it comes next in upper or in lower case. */
+/* Consumes `word` and returns true if the template continues with it, in upper or in lower case.
+ * Pass `word` in upper case. */
 bool sql_template_take(struct sql_template *template, const char *word);
-/* Takes a literal character, with its escape. Empty if it has only taken a quotation mark. */
+/* Consumes and returns one literal character, with its escape. The result is empty if only a
+ * quotation mark was consumed. */
 struct slice sql_template_take_literal(struct sql_template *template);
-/* Appends ST, ND, RD or TH to the digits at the end of `out`. */
+/* Appends to `out` the ordinal suffix (ST, ND, RD or TH) of the number `digits`, which must not be
+ * empty. */
 void sql_template_put_ordinal(struct slice digits, bool lower_case, struct buf *out);
 
 /* ---- dates ---------------------------------------------------------------------------------- */
@@ -78,7 +81,7 @@ struct sql_date_item {
     char ordinal;              /* 'T' after TH, 't' after th, or 0 */
 };
 
-/* False at the end of the template. */
+/* Reads the next pattern or literal into *out. Returns false at the end of the template. */
 bool sql_template_next_date_item(struct sql_template *template, struct sql_date_item *out);
 /* "IV" for 4. */
 const char *sql_roman_month(int32_t month);

@@ -4,7 +4,8 @@
 
 #include "sql_array.h"
 
-/* Advances a reader from sql_array_read by `count` elements. It fails if there are fewer. */
+/* Advances a reader from sql_array_read by `count` elements. The reader enters its failed state if
+ * fewer remain. */
 void sql_array_skip(struct reader *reader, enum sql_type element, uint64_t count);
 /* The elements of `left` and then of `right`, with the dimensions of `shape`. Neither is NULL.
  * Result and errors are those of sql_array_close. */

@@ -12,30 +12,32 @@
 /* Encodings have PostgreSQL's numbers. */
 enum { SQL_ENCODING_ASCII = 0, SQL_ENCODING_UTF8 = 6, SQL_ENCODING_COUNT = 42 };
 
-/* Only letters and digits count, in either case. -1 if the name is unknown. */
+/* Returns the number of the named encoding, or -1 if the name is unknown. Case is ignored, and so
+ * are characters other than letters and digits. */
 int sql_encoding_find(struct slice name);
-/* "" if the number is unknown. */
+/* Returns the encoding's name, or "" if the number is unknown. */
 const char *sql_encoding_name(int64_t encoding);
 
 struct sql_converter;
 
 enum sql_direction { SQL_TO_UTF8, SQL_FROM_UTF8 };
 
-/* *out is NULL for UTF8 and SQL_ASCII, which need no conversion. 0A000 if iconv lacks the
- * encoding. */
+/* Creates a converter between `encoding` and UTF-8. Sets *out to NULL for UTF8 and SQL_ASCII, which
+ * need no conversion. Fails with 0A000 if iconv lacks the encoding. */
 enum status sql_converter_new(int encoding, struct sql_converter **out,
                               struct sql_error *error) MUST_CHECK;
 void sql_converter_free(struct sql_converter *converter); /* NULL is fine */
 
-/* The following append to `out`, up to the first invalid byte (22021) or character without an
- * equivalent (22P05). The converter must not be NULL. */
+/* Converts `text` and appends it to `out`. This function and the next three stop at the first
+ * invalid byte, with 22021, or at the first character without an equivalent, with 22P05. The
+ * converter must not be NULL. */
 
 enum status sql_convert(struct sql_converter *converter, enum sql_direction direction,
                         struct slice text, struct buf *out, struct sql_error *error) MUST_CHECK;
-/* A piece of a stream, to UTF-8. An incomplete last character remains in *text. */
+/* Converts one chunk of a stream to UTF-8. An incomplete last character remains in *text. */
 enum status sql_convert_piece(struct sql_converter *converter, struct slice *text, struct buf *out,
                               struct sql_error *error) MUST_CHECK;
-/* The text inside a value in binary format. 22P03 for a malformed array. */
+/* Converts the text inside a value in binary format. Fails with 22P03 for a malformed array. */
 enum status sql_convert_binary(struct sql_converter *converter, enum sql_direction direction,
                                enum sql_type type, struct slice bytes, struct buf *out,
                                struct sql_error *error) MUST_CHECK;
@@ -43,7 +45,8 @@ enum status sql_convert_binary(struct sql_converter *converter, enum sql_directi
 enum status sql_convert_field(struct sql_converter *converter, enum sql_direction direction,
                               enum sql_type type, struct reader *fields, struct buf *out,
                               struct sql_error *error) MUST_CHECK;
-/* From UTF-8, with "?" for characters without an equivalent. For messages, which must not fail. */
+/* Converts from UTF-8, and writes "?" for a character without an equivalent. Use it for messages,
+ * whose conversion must not fail. */
 void sql_convert_lossy(struct sql_converter *converter, struct slice text, struct buf *out);
 
 /* Replaces *bytes, a value in binary format, by its UTF-8 form in `arena`. For the text format of

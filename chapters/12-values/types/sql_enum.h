@@ -14,8 +14,9 @@
 
 enum { SQL_ENUM_LABELS_MAX = 2000 };
 
-/* A domain (sql_domain.h) is named, numbered and found like an enum type, so it has such an entry
- * too. It has no labels, and no value has its `type`. */
+/* The definition of an enum type. A domain (sql_domain.h) is named, numbered and looked up like an
+ * enum type, so a domain has such a definition too, but without labels. No value has a domain's
+ * `type`. */
 struct sql_enum {
     enum sql_type type;
     const char *schema, *name;
@@ -35,21 +36,24 @@ const struct sql_enum *sql_enum_search(const struct sql_enum *enums, uint32_t co
                                        struct sql_enum_key key);
 
 struct slice sql_enum_label(struct slice value);
-/* The index in `values`, or -1. */
+/* Returns the index in `values` of the value with this label, or -1 if there is none. */
 int sql_enum_find(const struct sql_enum *enumeration, struct slice label);
 /* A new value that sorts between two others. An empty slice stands for no bound. */
 struct slice sql_enum_between(struct arena *arena, struct slice low, struct slice high,
                               struct slice label);
 /* The same sort key with another label. */
 struct slice sql_enum_relabel(struct arena *arena, struct slice value, struct slice label);
-/* Gives a value, or an array of values, the labels that their sort keys have in this definition.
- * 22P02 if it lacks a key, and then *value is unchanged. */
+/* Replaces the label of a value, or of each element of an array, by the label that its sort key has
+ * in `enumeration`. Fails with 22P02, and leaves *value unchanged, if the definition lacks a sort
+ * key. */
 enum status sql_enum_renew(struct arena *arena, const struct sql_enum *enumeration,
                            struct sql_datum *value, struct sql_error *error) MUST_CHECK;
 
-/* Input takes two steps. It is parsed as this type: text or text[] for enums, else `type`. */
+/* The first step of input: returns the type as which to parse the input. That is text for an enum,
+ * text[] for an array of enums, and otherwise `type`. */
 struct sql_typed sql_enum_input_type(struct sql_typed type);
-/* Then the text, or array of texts, is converted in place. 22P02 for an unknown label. */
+/* The second step: converts the parsed text, or array of texts, to enum values in place. Fails with
+ * 22P02 for an unknown label. */
 enum status sql_enum_convert(struct arena *arena, const struct sql_enum *enumeration,
                              struct sql_datum *value, struct sql_error *error) MUST_CHECK;
 

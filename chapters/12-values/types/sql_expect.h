@@ -1,4 +1,5 @@
-/* sql_expect.h - a failed expectation (expect.h) about a statement ends it with XX000. */
+/* sql_expect.h - turns a failed internal check (expect.h) into error XX000, which ends only the
+ * current statement. */
 #ifndef CAIRN_SQL_EXPECT_H
 #define CAIRN_SQL_EXPECT_H
 

@@ -1,8 +1,9 @@
 /* sql_json_internal.h - finds parts of a JSON text without building its tree.
  *
  * The text must be valid and have no white space around it, which then holds for its parts too.
- * Other text gives unspecified results, but is never read out of bounds. So does a scan whose pace
- * has stopped: call sql_arena_check afterwards. Results borrow the text. */
+ * Other text gives unspecified results, but is never read out of bounds. The result of a scan is
+ * also unspecified if the statement is cancelled meanwhile (its `struct pace` stops), so call
+ * sql_arena_check afterwards. Results borrow the text. */
 #ifndef CAIRN_SQL_JSON_INTERNAL_H
 #define CAIRN_SQL_JSON_INTERNAL_H
 

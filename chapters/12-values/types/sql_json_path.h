@@ -12,7 +12,7 @@
 
 #include "sql_json.h"
 
-/* Bounds the nodes of a path and their nesting, and so the recursion of all who walk one. */
+/* Limits the number of nodes in a path, and thereby the recursion depth of code that walks it. */
 enum { JSON_PATH_NODES_MAX = 128 };
 
 enum json_path_kind {

@@ -38,7 +38,8 @@ struct sql_tsquery {
 struct sql_tsquery sql_tsquery_open(struct arena *arena, struct slice bytes);
 uint32_t sql_tsquery_count(struct slice bytes);
 
-/* The bytes of a node that follow its kind. False if they are malformed. */
+/* Reads or writes the bytes of a node that follow its kind byte. Reading returns false if the bytes
+ * are malformed. */
 bool sql_tsquery_get_node(struct reader *reader, uint8_t kind, struct sql_tsquery_node *out);
 void sql_tsquery_put_node(const struct sql_tsquery_node *node, struct buf *out);
 
@@ -52,8 +53,8 @@ struct sql_tsquery_builder {
     uint32_t count;
 };
 
-/* Each pushes one operand. A stop word vanishes together with its operator, and widens the phrases
- * around it; so does an empty query. */
+/* Each function pushes one operand. A stop word or an empty query is later removed together with
+ * its operator, and increases the distance of the phrase operators around it. */
 void sql_tsquery_push_lexeme(struct sql_tsquery_builder *builder, struct sql_tsquery_node lexeme);
 void sql_tsquery_push_stop_word(struct sql_tsquery_builder *builder);
 void sql_tsquery_push_query(struct sql_tsquery_builder *builder, struct slice query);
@@ -63,8 +64,8 @@ void sql_tsquery_apply(struct sql_tsquery_builder *builder, enum sql_tsquery_kin
 /* For infix notation: the operator is applied later, according to its precedence. */
 void sql_tsquery_defer(struct sql_tsquery_builder *builder, enum sql_tsquery_kind kind,
                        uint32_t distance);
-/* Call it in every loop that builds. 54000 at a limit, and the errors of sql_arena_check. May
- * suspend. */
+/* Call this in every loop that adds nodes. Fails with 54000 if the query exceeds a limit above, and
+ * with the errors of sql_arena_check. May suspend. */
 enum status sql_tsquery_check(const struct sql_tsquery_builder *builder, struct arena *arena,
                               struct sql_error *error) MUST_CHECK;
 /* Frees the builder, and sets `out` unless `status` says that building has failed. */
@@ -83,7 +84,7 @@ typedef enum status sql_tsquery_normalizer(void *arg, struct sql_tsquery_builder
 enum status sql_tsquery_parse(struct arena *arena, struct slice text,
                               sql_tsquery_normalizer *normalize, void *arg, struct slice *out,
                               struct sql_error *error) MUST_CHECK;
-/* 22023 unless it is between 0 and SQL_DISTANCE_MAX. */
+/* Fails with 22023 unless `distance` is between 0 and SQL_DISTANCE_MAX. */
 enum status sql_tsquery_check_distance(int64_t distance, struct sql_error *error) MUST_CHECK;
 /* Higher binds tighter. */
 int sql_tsquery_precedence(enum sql_tsquery_kind kind);

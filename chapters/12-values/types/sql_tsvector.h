@@ -17,7 +17,7 @@ enum {
 
 /* The letter of each weight. D, which is 0, is the default and the lowest. */
 #define SQL_WEIGHT_LETTERS "DCBA"
-/* -1 unless `letter` is one of them, in either case. */
+/* Returns the weight of a letter of SQL_WEIGHT_LETTERS, in either case; -1 for any other. */
 int sql_weight_of(int letter);
 
 struct sql_position {
@@ -62,8 +62,9 @@ struct sql_tsvector_builder {
 };
 
 void sql_tsvector_begin(struct sql_tsvector_builder *builder, struct arena *arena);
-/* In any order; `text` is copied. A repeated position keeps its highest weight. 54000 at a limit,
- * and the errors of sql_arena_check. May suspend. */
+/* Adds one occurrence of a lexeme, and copies `text`. Calls may come in any order; a repeated
+ * position keeps its highest weight. Fails with 54000 if the lexeme or the vector is too long, and
+ * with the errors of sql_arena_check. May suspend. */
 enum status sql_tsvector_add(struct sql_tsvector_builder *builder, struct slice text,
                              struct sql_position position, struct sql_error *error) MUST_CHECK;
 /* Frees the builder, and sets `out` unless `status` says that building has failed. May suspend. */
@@ -76,11 +77,12 @@ enum status sql_tsvector_end(struct sql_tsvector_builder *builder, enum status s
  * of `delimiters`. False if it is empty or unfinished. Stops as soon as it is too long. */
 bool sql_lexeme_parse(struct slice *rest, const char *delimiters, struct buf *out);
 void sql_lexeme_print(struct slice text, struct buf *out);
-/* 54000 if it is too long. */
+/* Fails with 54000 if `text` is too long for a lexeme. */
 enum status sql_lexeme_check(struct slice text, struct sql_error *error) MUST_CHECK;
-/* Takes all leading digits. A number above UINT16_MAX may come out as a smaller such number. */
+/* Consumes all leading digits and returns their value. For a number above UINT16_MAX, the result is
+ * only guaranteed to be above UINT16_MAX too. */
 uint32_t sql_search_take_number(struct slice *rest);
-/* 42601, as `problem: "text"`. */
+/* Sets the syntax error 42601 with the message `problem: "text"`, and returns its status. */
 enum status sql_search_syntax_error(const char *problem, struct slice text,
                                     struct sql_error *error);
 

@@ -12,7 +12,7 @@ uint32_t sql_unicode_upper(uint32_t code);
 bool sql_unicode_is_alphanumeric(uint32_t code);
 /* Combining marks without a width, such as an accent that follows its letter. */
 bool sql_unicode_is_mark(uint32_t code);
-/* Those of them that stand for a vowel, as in Hindi, Thai and Arabic. */
+/* Is this a combining mark that stands for a vowel, as in Hindi, Thai and Arabic? */
 bool sql_unicode_is_vowel_sign(uint32_t code);
 
 #endif

@@ -34,23 +34,26 @@ static inline uint32_t sql_result_oid(const RoutineDescriptor *routine) {
 enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,
                                    struct sql_typed *out, uint32_t *domain,
                                    struct sql_error *error) MUST_CHECK;
-/* Gives the descriptor of a new domain, which has its name and hidden key, the rest. */
+/* Completes the descriptor of a new domain with its base type, default and constraints. The caller
+ * has set the name and the hidden key. Fails with 42804 for an invalid base type, and with 0A000 if
+ * the domain uses another domain. */
 enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
                             struct sql_table *domain, struct sql_error *error) MUST_CHECK;
 /* A parameter declared with a domain gets the base type, and is checked where it is used. */
 enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *error) MUST_CHECK;
 
-/* Makes *value, which has the base type, a value of the domain: evaluating it applies the modifier,
- * and fails with 23502 or 23514 if it violates a constraint. Does nothing if `domain` is 0. */
+/* Wraps *value, which has the base type, in a conversion to the domain. Evaluating the result
+ * applies the type modifier, and fails with 23502 if it violates NOT NULL or with 23514 if it
+ * violates a CHECK. Does nothing if `domain` is 0. */
 enum status sql_build_domain(struct sql_build *build, uint32_t domain, struct sql_expr **value,
                              struct sql_error *error) MUST_CHECK;
 /* The same for the elements of an array. The result is still an array of the base type. */
 enum status sql_build_domain_array(struct sql_build *build, uint32_t domain,
                                    struct sql_expr **value, struct sql_error *error) MUST_CHECK;
-/* The same value outside its domain, if it has one. */
+/* Returns `value` as a value of its base type, without the domain that it may have. */
 struct sql_expr *sql_build_base_value(struct sql_build *build, struct sql_expr *value);
-/* For sql_expr_walk: does that to each argument that a stored function takes as a base type.
- * Without the cast, another overload might take the domain. */
+/* A visitor for sql_expr_walk: applies sql_build_base_value to each argument that a stored function
+ * takes as a base type. Without that cast, an overload that takes the domain might be chosen. */
 bool sql_build_base_arguments(void *build, struct sql_expr *node);
 
 #endif

@@ -4,7 +4,8 @@
  * classes and parameters are checked and kept for dumps, and have no effect.
  *
  * A hash index is an index on one expression: the SHA-256 digest of the key that a btree would
- * have. Equal values have equal digests, whatever their length, and no two others are known to. */
+ * have. Equal values have equal digests, whatever their length, and no collision of SHA-256 is
+ * known. */
 #ifndef CAIRN_SQL_INDEX_METHOD_H
 #define CAIRN_SQL_INDEX_METHOD_H
 
@@ -32,8 +33,8 @@ struct sql_operator_class {
 
 /* Lists all classes: start with *cursor at 0. False after the last. The name is in `arena`. */
 bool sql_operator_class_next(struct arena *arena, uint32_t *cursor, struct sql_operator_class *out);
-/* The class `name`, or with NULL the default one, for values of `type`. 42704 if there is none,
- * 42804 if it is for another type. */
+/* Finds the operator class `name` for values of `type`, or the default class if `name` is NULL.
+ * Fails with 42704 if there is no such class, and with 42804 if the class is for another type. */
 enum status sql_operator_class_find(struct arena *arena, enum sql_index_method method,
                                     enum sql_type type, const char *name,
                                     struct sql_operator_class *out,
@@ -61,12 +62,13 @@ enum status sql_index_set_options(struct arena *arena, const struct ast_paramete
 
 /* The expression that a hash index on `value` stores. */
 struct sql_expr *sql_hash_wrap(struct arena *arena, struct sql_expr *value);
-/* Its argument; any other expression, and NULL, is returned as it is. */
+/* Reverses sql_hash_wrap. Any other expression, and NULL, is returned unchanged. */
 const struct sql_expr *sql_hash_unwrap(const struct sql_expr *expr);
 /* Replaces a value by what a hash index stores for it, in context->arena. */
 enum status sql_hash_datum(struct sql_eval_context *context, struct sql_datum *value,
                            struct sql_error *error) MUST_CHECK;
-/* The column as CREATE INDEX declared it. That differs only in a hash index. */
+/* Returns the column as CREATE INDEX declared it, which differs from `column` only in a hash
+ * index. */
 struct sql_index_column sql_index_declared(const struct sql_index_column *column);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "sql_routine.h"
 
-/* A part can depend on the kinds after its own, so they are removed in this order. */
+/* A part can depend only on parts of the kinds listed after its own, so parts are dropped in this
+ * order. */
 enum sql_part_kind {
     SQL_PART_TRIGGER,
     SQL_PART_FOREIGN_KEY,
@@ -15,11 +16,11 @@ enum sql_part_kind {
     SQL_PART_WHOLE
 };
 
-/* Something that can be dropped by itself. */
+/* A catalog object, or a part of one that can be dropped separately. */
 struct sql_part {
     uint64_t id; /* of the descriptor */
     enum sql_part_kind kind;
-    uint32_t place; /* in the descriptor's list of that kind; a default has that of its column */
+    uint32_t place; /* index in the descriptor's list of that kind; for a default, its column's */
 };
 
 static inline struct sql_part sql_whole(uint64_t id) {
@@ -36,18 +37,21 @@ static inline bool sql_part_contains(struct sql_part outer, struct sql_part inne
 bool sql_table_find_constraint(const struct sql_table *table, const char *name,
                                struct sql_part *out);
 
-/* A copy with its own lists of parts, which SQL_EDIT makes writable. */
+/* Copies the descriptor and its lists of parts. SQL_EDIT casts away the const of a member of such a
+ * copy. */
 struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table);
 #define SQL_EDIT(type, member) ((type *)(uintptr_t) & (member))
-/* These two change a copy. Nothing may depend on the removed part, and later places shift. A
- * primary key is replaced by the hidden one, so the caller must rewrite the rows. */
+/* Removes a part from a result of sql_table_copy. Nothing may depend on the part, and the parts
+ * after it move up. A primary key is replaced by the hidden key, so the caller must then rewrite
+ * the rows. */
 void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part);
-/* NULL keeps the schema or the name. */
+/* Renames a result of sql_table_copy. A NULL `schema` or `name` stays unchanged. */
 void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
                       const char *name);
-/* As statements write it. A function's descriptor has another name (sql_routine_key). */
+/* Returns the object's name as statements write it. For a function this differs from the
+ * descriptor's name (sql_routine_key). */
 const char *sql_object_name(const struct sql_table *object);
-/* "table", "procedure" */
+/* Returns the object's kind as messages name it, such as "table" or "procedure". */
 const char *sql_object_noun(const struct sql_table *object);
 /* Adjusts keys and indexes after a column was inserted (1) or removed (-1) at `place`. */
 void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by);
@@ -75,8 +79,8 @@ struct sql_texts {
     size_t count;
 };
 
-/* Every text whose names were resolved when it was defined; so no quoted function body. A query or
- * body comes first. */
+/* Lists the descriptor's SQL texts whose names were resolved at definition, which excludes quoted
+ * function bodies. A view's query or a function's body comes first. */
 struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);
 /* Parses a rule for use in a new statement. Its calls of built-in functions get the schema
  * pg_catalog, in *text too, so that no stored function takes their place. */

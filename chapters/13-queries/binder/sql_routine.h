@@ -26,12 +26,13 @@ enum sql_row_event {
  * packed RoutineDescriptor. This is set for the whole process, because index expressions are
  * evaluated without a session or a server. NULL: calls fail with 0A000. */
 extern sql_scalar_function sql_routine_interpreter;
-/* The same if sql_routine_returns_rows. */
+/* Like sql_routine_interpreter, for functions for which sql_routine_returns_rows is true. */
 extern sql_rows_function sql_routine_rows_interpreter;
 
-/* What a self-contained function requires of the statement that calls it. For a trigger's function
- * `table` and `trigger` are given, and without `routine` the question is about its condition. May
- * suspend. Set with the interpreter. */
+/* Determines how a statement must be executed (enum sql_effects) if it calls `routine`, a
+ * self-contained function: one that runs no query and calls only built-in functions. For a trigger,
+ * pass `table` and `trigger`; a NULL `routine` then means its WHEN condition. May suspend.
+ * sql_routine_prover is set together with sql_routine_interpreter. */
 typedef enum sql_effects sql_prove_effects(const struct sql_objects *objects,
                                            const RoutineDescriptor *routine,
                                            const struct sql_table *table,
@@ -40,25 +41,27 @@ extern sql_prove_effects *sql_routine_prover;
 
 /* The name of the descriptor of the first overload. */
 const char *sql_routine_key(struct arena *arena, const char *name);
-/* The table's copy, or NULL. */
+/* Returns the table's copy of the function with this ID, or NULL. */
 const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id);
-/* Of an argument or a result. */
+/* Returns the type of an argument or a result with this OID. Void is represented as text. */
 enum sql_type sql_routine_type(uint32_t oid);
-/* Inputs and outputs in the order of their declaration. NULL after the last. */
+/* Returns the parameter at `position`, counting inputs and outputs in the order of their
+ * declaration. Returns NULL after the last. */
 RoutineArgument *sql_routine_parameter(const RoutineDescriptor *routine, size_t position);
 /* False if a call yields exactly one scalar. A procedure returns one row of outputs, or no row. */
 bool sql_routine_returns_rows(const RoutineDescriptor *routine);
 static inline const char *sql_routine_noun(bool is_procedure) {
     return is_procedure ? "procedure" : "function";
 }
-/* Is the column in its UPDATE OF or its WHEN? */
+/* Does the trigger's UPDATE OF list or WHEN condition name the column? */
 bool sql_trigger_uses_column(const TriggerDescriptor *trigger, uint32_t column_id);
 /* The function that the node calls; NULL unless it is a call of a stored one. */
 const RoutineDescriptor *sql_expr_routine(const struct sql_expr *node);
 
 /* Is the node a call of a stored function that is declared IMMUTABLE? */
 bool sql_expr_calls_immutable_routine(const struct sql_expr *node);
-/* For such a call: 0A000 unless the function is self-contained. */
+/* Checks that a call of a stored IMMUTABLE function may appear in an index. Fails with 0A000 unless
+ * the function is self-contained. */
 enum status sql_routine_check_indexable(const struct sql_expr *call,
                                         struct sql_error *error) MUST_CHECK;
 
@@ -68,12 +71,13 @@ enum sql_name_conflict { SQL_NAME_IS_AMBIGUOUS, SQL_NAME_IS_COLUMN, SQL_NAME_IS_
 /* The variables of the function whose statement is being bound. */
 struct sql_variables {
     enum sql_name_conflict conflict;
-    /* `name` is an AST_COLUMN or an AST_PARAM. The field "" of a record is NULL if the record is.
-     * NOT_FOUND leaves `error` alone. */
+    /* Binds `name`, an AST_COLUMN or an AST_PARAM, to a variable. The field "" of a record is NULL
+     * if the record is NULL. Returns NOT_FOUND, without setting `error`, if there is no such
+     * variable. */
     enum status (*bind)(struct sql_variables *variables, struct sql_build *build,
                         const struct ast_expr *name, struct sql_expr **out,
                         struct sql_error *error);
-    /* False unless `name` is a record that has fields. */
+    /* Lists the field names of the variable `name`. False unless it is a record with fields. */
     bool (*fields)(struct sql_variables *variables, const char *name, struct ast_names *out);
     bool is_stored; /* the body's names were bound when the function was created */
     const RoutineDescriptor *routine; /* or NULL */
@@ -81,9 +85,9 @@ struct sql_variables {
 
 enum status sql_bind_type(struct sql_build *build, const struct ast_type *type,
                           struct sql_typed *out, struct sql_error *error) MUST_CHECK;
-/* What the column of a select list is called. */
+/* Returns the name of the result column for an item of a select list. */
 const char *sql_output_name(const struct ast_target *target);
-/* An expression without columns, aggregates or subqueries. */
+/* Binds an expression that has no columns, aggregates or subqueries. */
 enum status sql_bind_expression(struct sql_build *build, const struct ast_expr *expr,
                                 struct sql_expr **out, struct sql_error *error) MUST_CHECK;
 

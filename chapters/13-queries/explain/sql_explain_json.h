@@ -4,7 +4,7 @@
 
 #include "sql_planner.h"
 
-/* What sql_explain says, as one JSON text in `arena`. `execution_ms` may be NULL. */
+/* Returns the output of sql_explain as one JSON text in `arena`. `execution_ms` may be NULL. */
 struct slice sql_explain_json(struct arena *arena, const struct sql_plan *plan,
                               struct sql_explain_options options, const double *execution_ms);
 

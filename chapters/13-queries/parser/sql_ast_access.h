@@ -89,9 +89,10 @@ struct ast_grant {
     bool revoke;
     enum ast_grant_target target;
     enum ast_routine_class routines;
-    struct ast_names granted;  /* privileges (none: ALL), or roles */
-    bool in_schemas;           /* ALL TABLES IN SCHEMA: the objects are schemas */
-    bool defaults;             /* ALTER DEFAULT PRIVILEGES: likewise; none stands for all */
+    struct ast_names granted; /* privileges (none: ALL), or roles */
+    bool in_schemas;          /* ALL TABLES IN SCHEMA: the objects are schemas */
+    /* ALTER DEFAULT PRIVILEGES: the objects are schemas; none means all. */
+    bool defaults;
     struct ast_names creators; /* its FOR ROLE; none: the current role */
     struct ast_relation *objects;
     size_t object_count;

@@ -59,7 +59,7 @@ struct ast_parameters {
     bool reset;
 };
 
-/* Is the stored item, "name=value", among the first `count` of them? */
+/* Do the first `count` parameters include the one that `item`, a stored "name=value", sets? */
 static inline bool ast_parameters_name(const struct ast_parameters *parameters, size_t count,
                                        const char *item) {
     for (size_t i = 0; i < count; i++) {
@@ -79,7 +79,7 @@ enum ast_reference_action {
     AST_SET_DEFAULT
 };
 
-/* Of a table. One that is written behind a column is the same with that column named. */
+/* A table constraint. A column constraint is represented as a table constraint on that column. */
 struct ast_constraint {
     enum ast_constraint_kind kind;
     const char *name; /* CONSTRAINT name, or NULL */
@@ -139,7 +139,7 @@ struct ast_create_table {
     struct ast_table_options options;
 };
 
-/* A column's name or an expression, and the way of sorting. */
+/* One key of an index: a column name or an expression, with its sort order. */
 struct ast_index_column {
     struct ast_order order;
     struct slice text; /* of the expression, in SQL */
@@ -173,6 +173,7 @@ struct ast_reindex {
     bool concurrently;
 };
 
+/* Each comment lists the members of struct ast_alter_action that the kind uses. */
 enum ast_alter_kind {
     AST_ADD_COLUMN,        /* add, if_exists: IF NOT EXISTS */
     AST_ADD_CONSTRAINT,    /* add */
@@ -217,7 +218,8 @@ struct ast_alter_action {
 };
 
 struct ast_alter_table {
-    enum ast_relation_kind kind; /* the word behind ALTER: others than tables are only renamed */
+    /* The word after ALTER; other kinds than tables can only be renamed. */
+    enum ast_relation_kind kind;
     struct ast_relation relation;
     bool if_exists;
     struct ast_alter_action *actions;

@@ -48,8 +48,8 @@ enum ast_expr_kind {
     AST_CAST,          /* args[0], type; all three spellings */
     AST_ROW,           /* args: (a, b) or ROW(a) */
     AST_ARRAY,         /* args: the elements; perhaps arrays themselves */
-    /* args[0][args[1]:args[2]][...]; one node twice: no slice; DEFAULT: left out; name: of a field,
-     * else NULL */
+    /* args[0][args[1]:args[2]][...]. If both bounds are the same node, this is a subscript and not
+     * a slice. An omitted bound is AST_DEFAULT. `name` is the name of a field, or NULL. */
     AST_SUBSCRIPT,
     AST_QUANTIFIED, /* args[0] op ANY (args[1]); negated: ALL */
     AST_SUBQUERY,   /* query, in parentheses: its one value */
@@ -85,8 +85,8 @@ struct ast_exprs {
     size_t count;
 };
 
-/* Which members count follows from `kind`; the list above says. Kept small: a long INSERT is made
- * of hundreds of thousands of these. */
+/* An expression. The comments in enum ast_expr_kind say which members each kind uses. Keep this
+ * struct small: a long INSERT has hundreds of thousands of nodes. */
 struct ast_expr {
     enum ast_expr_kind kind;
     int position;         /* of the operator for operators, else of the first token */
@@ -97,7 +97,7 @@ struct ast_expr {
     bool of_procedure;    /* the call of a CALL statement */
     bool star, distinct;  /* count(*), count(DISTINCT x) */
     bool within;          /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
-    bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` has but the order */
+    bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` holds only the order */
     uint8_t syntax_level; /* the feature level at which every node can parse it */
     uint8_t slot;         /* of a call with a mark, as in public.f#2(x); 0: it has none */
     struct ast_exprs args;
@@ -154,7 +154,7 @@ enum ast_from_kind {
     AST_FROM_JOIN      /* join, left, right; at most one of on, using_columns, natural */
 };
 
-/* How two tables are joined: which of them keep the rows that meet none of the other's. */
+/* The join type, which says which side keeps the rows that have no match. */
 enum ast_join { AST_JOIN_INNER, AST_JOIN_LEFT, AST_JOIN_RIGHT, AST_JOIN_FULL };
 
 struct ast_from {
@@ -166,7 +166,7 @@ struct ast_from {
     const struct ast_type **alias_types; /* AS a(x int, y text); NULL if not written */
     struct ast_relation relation;
     struct ast_select *subquery;
-    bool lateral; /* the subquery may use what stands before it */
+    bool lateral; /* LATERAL: the subquery may refer to earlier FROM items */
     struct ast_exprs calls;
     bool ordinality;    /* WITH ORDINALITY */
     int alias_position; /* of a function: where its alias is or would be */
@@ -198,8 +198,8 @@ struct ast_order {
 struct ast_window {
     const char *name; /* in WINDOW */
     int position;
-    const char *base; /* the window that it begins with, or NULL */
-    bool whole;       /* OVER w: it is that */
+    const char *base; /* the named window that this one extends, or NULL */
+    bool whole;       /* OVER w, without parentheses: exactly the window `base` */
     struct ast_exprs partition;
     struct ast_order *order;
     size_t order_count;
@@ -211,21 +211,21 @@ struct ast_window {
 enum ast_lock_strength { AST_KEY_SHARE, AST_SHARE, AST_NO_KEY_UPDATE, AST_UPDATE_LOCK };
 enum ast_lock_wait { AST_LOCK_WAIT, AST_LOCK_SKIP, AST_LOCK_NOWAIT };
 
-/* FOR UPDATE and its kin. */
+/* A locking clause: FOR UPDATE, FOR NO KEY UPDATE, FOR SHARE or FOR KEY SHARE. */
 struct ast_lock {
     enum ast_lock_strength strength;
     enum ast_lock_wait wait;
     struct ast_names of; /* count 0: all */
 };
 
-/* A query that WITH names. */
+/* A common table expression: one item of WITH. */
 struct ast_with_item {
     const char *name;
     int position;
     struct ast_names columns;
     bool materialized; /* AS MATERIALIZED */
     bool recursive;
-    struct ast_select *query;          /* or */
+    struct ast_select *query;          /* either this or `write` is set */
     const struct ast_statement *write; /* INSERT, UPDATE, DELETE */
 };
 
@@ -246,7 +246,7 @@ struct ast_select {
     bool all;
     struct ast_select **operands;
     size_t operand_count;
-    uint32_t depth; /* of set operations in each other */
+    uint32_t depth; /* nesting depth of set operations */
     bool distinct;
     struct ast_exprs distinct_on;
     struct ast_target *targets; /* may be none: SELECT FROM t is valid */
@@ -270,7 +270,7 @@ struct ast_select {
     size_t lock_count;
 };
 
-/* SET; (a, b) = (x, y) has become a = x, b = y. */
+/* One assignment of SET. The parser turns (a, b) = (x, y) into a = x, b = y. */
 struct ast_assignment {
     const char *column;
     int position, row_column, row_width; /* the last two: in (a, b) = (query); else 0 */
@@ -282,7 +282,7 @@ struct ast_assignments {
     size_t count;
 };
 
-/* ON CONFLICT. Which index: by columns or by constraint, or any. */
+/* ON CONFLICT. `target` or `constraint` selects the unique index; with neither, any applies. */
 struct ast_conflict {
     int position;
     struct ast_exprs target; /* columns and expressions of an index */

@@ -4,8 +4,8 @@
 
 #include "sql_lexer.h"
 
-/* The byte at `at`, or -1 past the end. One token or comment may have 64 MiB, so others get to run
- * from here. */
+/* Returns the byte at offset `at`, or -1 past the end. One token or comment may have 64 MiB, so
+ * this function periodically yields to the event loop. */
 static inline int byte_at(const struct sql_lexer *lexer, size_t at) {
     enum { STRIDE_BYTES = 4096, STEPS_A_BYTE = 4 };
     if (at % STRIDE_BYTES == STRIDE_BYTES - 1)

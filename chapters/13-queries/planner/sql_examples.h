@@ -14,14 +14,15 @@ void sql_examples_enable(struct sql_sample *sample);
 /* Called when a row takes position `place` in the sample. */
 void sql_examples_keep(struct sql_sample *sample, uint64_t place, const struct sql_batch *rows,
                        uint32_t row);
-/* For sql_column_statistics.examples; in the sample's arena. */
+/* Returns a column's examples for sql_column_statistics.examples, in the sample's arena. */
 struct slice sql_examples_of(struct sql_sample *sample, uint32_t column);
 
 /* The one column of a condition that is cheap to evaluate on examples; otherwise NULL. */
 const struct sql_expr *sql_examples_column(const struct sql_expr *condition);
-/* The fraction of the examples that meet such a condition; a single one counts as none. False if
- * there are too few examples, or if the condition raises an error or needs more than a millisecond
- * or a megabyte. That work counts towards `pace`, which may be NULL, or suspend the coroutine. */
+/* Sets *fraction to the fraction of the examples that meet a condition which sql_examples_column
+ * accepts; a single match counts as none. Returns false if there are too few examples, or if the
+ * condition raises an error or needs more than a millisecond or a megabyte. The work is charged to
+ * `pace`, which may be NULL, and may suspend the coroutine. */
 bool sql_examples_match(struct slice examples, const struct sql_expr *condition, struct pace *pace,
                         double *fraction);
 

@@ -1,8 +1,8 @@
-/* sql_plan_properties.h - what a plan depends on and what it promises.
+/* sql_plan_properties.h - the dependencies of a plan, and the sort order that it guarantees.
  *
- * Both are derived from the finished subtree, so no rewrite has to keep a flag up to date. Whatever
- * caches rows, runs a plan twice or relies on an order asks here. Results live in `arena`, at whose
- * pace the functions may suspend the coroutine. */
+ * Both are derived from the finished subtree, so no rewrite has to keep a flag up to date. Code
+ * that caches rows, runs a plan twice or relies on an order uses these functions. Results live in
+ * `arena`. The functions may yield, through the arena's pace (budget.h). */
 #ifndef CAIRN_SQL_PLAN_PROPERTIES_H
 #define CAIRN_SQL_PLAN_PROPERTIES_H
 
@@ -16,12 +16,14 @@ void sql_plan_visit_exprs(const struct sql_plan *plan, sql_plan_visitor *visit, 
 
 struct sql_plan_dependencies sql_plan_dependencies(struct arena *arena,
                                                    const struct sql_plan *plan);
-/* Those of all parts of a query that several read. Call it once the query is planned. */
+/* Returns the dependencies of a query that has several readers, including those of its recursive
+ * step. Call it once the query is planned. */
 struct sql_plan_dependencies sql_shared_dependencies(struct arena *arena,
                                                      const struct sql_shared *query);
 
 struct sql_plan_order {
-    bool promised;             /* by a sort or an ordered scan, and kept since */
+    /* A sort or an ordered scan guarantees an order, and no node above destroys it. */
+    bool promised;
     struct sql_sort_key *keys; /* its first keys, as far as they are columns of the output */
     uint32_t key_count;
 };
@@ -36,8 +38,9 @@ enum status sql_plan_check(struct arena *arena, const struct sql_plan *plan,
                            struct sql_error *error) MUST_CHECK;
 
 struct bound_select;
-/* Also verifies that the plan reads only the outer values that `query` is asked with, and promises
- * an order if `query` has one. `query` is NULL for a statement that writes. */
+/* As sql_plan_check. Also verifies that the plan reads only the outer values that are passed to
+ * `query`, and guarantees an order if `query` has one. `query` is NULL for a statement that
+ * writes. */
 enum status sql_plan_check_query(struct arena *arena, const struct sql_plan *plan,
                                  const struct bound_select *query,
                                  struct sql_error *error) MUST_CHECK;

@@ -10,20 +10,21 @@
 static inline double larger(double a, double b) { return a > b ? a : b; }
 static inline double smaller(double a, double b) { return a < b ? a : b; }
 
-/* A value that is known now; or NULL. */
+/* Returns the value of a constant that is not NULL; returns NULL for any other expression. */
 static inline const struct sql_datum *known(const struct sql_expr *value) {
     bool constant = value != NULL && value->kind == SQL_EXPR_CONST && !value->constant.is_null;
     return constant ? &value->constant : NULL;
 }
 
-/* `condition` is over the scan's output, or over the table's columns if it has no output yet. NULL
- * is true. */
+/* Estimates the fraction of rows that meet `condition`, which refers to the scan's output, or to
+ * the table's columns if the scan has no output yet. A NULL condition is always true. */
 double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_expr *condition);
-/* Of the equalities among the scan's bounds. */
+/* The selectivity of the equalities among the scan's bounds. */
 double selectivity_of_equalities(const struct sql_plan_scan *scan);
-/* Of its other bounds: ranges, IS NOT NULL, or the search of an inverted index. */
+/* The selectivity of the scan's other bounds: ranges, IS NOT NULL, or the search of an inverted
+ * index. */
 double selectivity_of_ranges(const struct sql_plan_scan *scan);
-/* Of the bounds, whose own is `bounded`, together with the predicate of a partial index. */
+/* Combines `bounded`, the selectivity of the bounds, with that of a partial index's predicate. */
 double selectivity_with_predicate(const struct sql_plan_scan *scan, double bounded);
 /* Does a bound lack statistics, or have a value that is known only at execution? */
 bool selectivity_is_guess(const struct sql_plan_scan *scan);

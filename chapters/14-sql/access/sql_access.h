@@ -1,12 +1,13 @@
 /* sql_access.h - privilege checks, made at every execution. A refusal is 42501.
  *
  * A query is checked against the descriptors that it was planned with. REVOKE raises the table's
- * fence, so a plan with the old grants fails at its first range, on any node.
+ * fence (the schema version check of mvcc_fence.h), so a plan with the old grants fails at its
+ * first range, on any node.
  *
- * A snapshot may be older than a GRANT or REVOKE. Then the statement is judged wholly at the
- * snapshot and wholly at present, and the present must allow it. If only the present does, the
- * definitions and storage that it uses must be unchanged, or it fails with 40001: the owner may
- * have removed a secret before the GRANT.
+ * A snapshot may be older than a GRANT or REVOKE. Then the statement is checked twice, against the
+ * privileges at the snapshot and against the current ones, and the current ones must allow it. If
+ * only they do, the definitions and storage that the statement uses must be unchanged since the
+ * snapshot, or it fails with 40001: the owner may have removed a secret before the GRANT.
  *
  * No fence protects a schema, a sequence function, a call in a table's expression, a feed or a
  * historical read. These use sql_rights.h, which sees a change within SQL_GLOBALS_MAX_AGE_NS.
@@ -40,29 +41,35 @@ sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_index, sql_rule
     sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation, sql_rule_drop,
     sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
 
-/* Before a bound statement runs. Without a rule it is for superusers only. DDL is checked against
- * the current roles, and other statements against the cached ones first. */
+/* Applies `rule` to a bound statement before it runs. If `rule` is NULL, only superusers may run
+ * the statement. DDL is checked against the current roles; other statements are checked against the
+ * cached roles first. */
 enum status sql_access_check_statement(struct sql_rule_check check, sql_rule *rule,
                                        bool is_ddl) MUST_CHECK;
-/* `runs` false: the query is only being defined, so USAGE on its schemas is enough. */
+/* Checks the privileges that a query needs. If `runs` is false the query is only being defined, so
+ * USAGE on its schemas is enough. */
 enum status sql_access_check_query(struct sql_context *context, const struct bound_statement *bound,
                                    bool runs, struct sql_error *error) MUST_CHECK;
-/* SELECT on a table and USAGE on its schema, by their current grants. */
+/* Requires SELECT on a table and USAGE on its schema, by their current grants. */
 enum status sql_access_check_read(struct sql_context *context, uint64_t table_id, const char *name,
                                   struct sql_error *error) MUST_CHECK;
-/* Any of the privileges. INSERT stands for the right to fill the identity column that it serves. */
+/* Requires at least one of `privileges` on a sequence. INSERT stands for the right to fill the
+ * identity column that the sequence serves. */
 enum status sql_access_check_sequence(struct sql_context *context, uint64_t id, const char *name,
                                       uint32_t privileges, struct sql_error *error) MUST_CHECK;
-/* EXECUTE on a function, and on those in an expression (may be NULL), by their current grants. */
+/* Requires EXECUTE, by the current grants, on one function or on all that `expr` calls. `expr` may
+ * be NULL. */
 enum status sql_access_check_call(struct sql_context *context, const RoutineDescriptor *routine,
                                   struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_calls(struct sql_context *context, const struct sql_expr *expr,
                                    struct sql_error *error) MUST_CHECK;
-/* The role as which a SECURITY DEFINER function runs. 40001 if it has another owner by now. */
+/* Sets *owner to the role as which a SECURITY DEFINER function runs. Fails with 40001 if the
+ * function's owner has changed since. */
 enum status sql_access_find_definer(struct sql_context *context, const RoutineDescriptor *routine,
                                     uint32_t *owner, struct sql_error *error) MUST_CHECK;
-/* For a function or view that a historical read would run with another role's privileges. Its owner
- * may have replaced it because it gave too much away, so it must still be the same. */
+/* Fails unless `object` is still unchanged. Call it for a function or view that a historical read
+ * would run with another role's privileges: the owner may have replaced the object because the old
+ * version disclosed too much. */
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
                                        struct sql_error *error) MUST_CHECK;
 
@@ -71,7 +78,7 @@ enum status sql_access_check_session(const struct sql_context *context,
                                      const struct sql_table *table,
                                      struct sql_error *error) MUST_CHECK;
 
-/* Is it for superusers only? */
+/* May only superusers read this system table? True for those with password verifiers. */
 bool sql_access_is_secret(const struct sql_table *system_table);
 /* Before a client's statement is bound: puts "$user" in the default search path if the current role
  * may use a schema of its own name. Cached like the grants. */
@@ -80,15 +87,16 @@ enum status sql_access_find_user_schema(struct sql_context *context,
 
 /* The following are for DDL, and use the session's transaction. */
 
-/* USAGE on the schemas of the stored functions that a client's expression (may be NULL) calls. The
- * caller has just bound it, over the columns of `table` (may be NULL), and has run no code
- * since. */
+/* Requires USAGE on the schemas of the stored functions that a client's expression calls. The
+ * caller must have just bound `expr` over the columns of `table`, and have run no code since.
+ * Either may be NULL. */
 enum status sql_access_check_names(struct sql_context *context, const struct sql_table *table,
                                    const struct ast_expr *expr, struct sql_error *error) MUST_CHECK;
-/* If the snapshot is older than a change of privileges, asks for any of these in both versions. */
+/* If the snapshot is older than a change of privileges, checks again for at least one of
+ * `privileges` on `object`, by the rule for old snapshots above. Otherwise does nothing. */
 enum status sql_access_confirm(struct sql_context *context, const struct sql_table *object,
                                uint32_t privileges, struct sql_error *error) MUST_CHECK;
-/* Any of the privileges. */
+/* Requires at least one of `privileges` on the table. */
 enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
                                    uint32_t privileges, struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_schema(struct sql_context *context, const struct sql_role_set *roles,
@@ -96,7 +104,8 @@ enum status sql_access_check_schema(struct sql_context *context, const struct sq
                                     struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_database(struct sql_context *context, uint32_t privilege,
                                       struct sql_error *error) MUST_CHECK;
-/* That of a system schema, or of one that does not exist, gives USAGE to PUBLIC. */
+/* Reads a schema's access control list. For a system schema, or one that does not exist, the list
+ * grants USAGE to PUBLIC. */
 enum status sql_access_schema_acl(struct sql_context *context, const char *schema,
                                   struct arena *arena, struct sql_acl *out,
                                   struct sql_error *error) MUST_CHECK;
@@ -104,7 +113,7 @@ enum status sql_access_schema_acl(struct sql_context *context, const char *schem
 /* May the session see what this role does, such as statement texts and jobs? */
 bool sql_access_may_observe(struct sql_context *context, uint32_t role);
 bool sql_access_may_observe_all(struct sql_context *context);
-/* May it cancel or terminate this role's sessions? */
+/* Fails unless the session may cancel or terminate the sessions of `role`. */
 enum status sql_access_check_signal(struct sql_context *context, uint32_t role,
                                     struct sql_error *error) MUST_CHECK;
 

@@ -10,25 +10,26 @@
 struct sql_role_set {
     uint32_t *oids; /* none if the role has been dropped */
     size_t count;
-    bool superuser; /* the first one is */
+    bool superuser; /* whether oids[0] is a superuser */
 };
 
-/* `inherited`: only those whose privileges it has without SET ROLE. The owner of `database`, which
- * may be NULL, is a member of pg_database_owner. */
+/* Returns `role` and the roles of which it is a member. With `inherited`, includes only those whose
+ * privileges it has without SET ROLE. The owner of `database`, which may be NULL, is a member of
+ * pg_database_owner. */
 const struct sql_role_set *sql_roles_of(const struct sql_globals *globals, uint32_t role,
                                         bool inherited, const DatabaseDescriptor *database,
                                         struct arena *arena);
-/* Always true for a superuser. */
+/* Is `role` in the set? Always true for the set of a superuser. */
 bool sql_roles_include(const struct sql_role_set *roles, uint32_t role);
-/* The same, but by membership alone. */
+/* Is `role` in the set? A superuser gets no special treatment. */
 bool sql_roles_list(const struct sql_role_set *roles, uint32_t role);
-/* Does any of them hold `role` WITH ADMIN OPTION? */
+/* Does any role of the set hold `role` WITH ADMIN OPTION? */
 bool sql_roles_administer(const struct sql_globals *globals, const struct sql_role_set *roles,
                           uint32_t role);
 
-/* In any case of letters; 0 if there is no such privilege. */
+/* Returns the bit of the named privilege, ignoring case; 0 if there is no such privilege. */
 uint32_t sql_privilege_by_name(const char *name);
-/* "SELECT": of the lowest bit that is set. */
+/* Returns the name, such as "SELECT", of the lowest bit that is set. */
 const char *sql_privilege_name(uint32_t privileges);
 uint32_t sql_privileges_on(enum ast_grant_target target);
 
@@ -37,7 +38,8 @@ static inline uint32_t sql_acl_owner(const struct sql_acl *acl) {
 }
 uint32_t sql_database_owner(const DatabaseDescriptor *database);
 enum ast_grant_target sql_acl_target(const struct sql_table *table);
-/* `database` NULL: as in a new database. */
+/* Returns the access control list of the database's schema public. If `database` is NULL, returns
+ * the list that a new database has. */
 struct sql_acl sql_acl_of_public_schema(const DatabaseDescriptor *database, struct arena *arena);
 
 /* The privileges that the roles hold together, and those that they may grant. */
@@ -50,8 +52,8 @@ bool sql_acl_mentions(const struct sql_acl *acl, uint32_t role);
 
 /* Replaces the default privileges by the grants that they stand for. */
 void sql_acl_make_explicit(struct sql_acl *acl, enum ast_grant_target target, struct arena *arena);
-/* These two need an explicit list. A revocation also removes the grants that depended on a revoked
- * grant option, and returns whether there were any. */
+/* Both functions need a list that sql_acl_make_explicit has prepared. sql_acl_revoke also removes
+ * the grants that depended on a revoked grant option, and returns whether there were any. */
 void sql_acl_grant(struct sql_acl *acl, struct sql_grant grant, struct arena *arena);
 bool sql_acl_revoke(struct sql_acl *acl, struct sql_grant revoked, struct arena *arena);
 /* Revokes what any grantor has given to the role, and what depended on that. */

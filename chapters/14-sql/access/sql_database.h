@@ -1,8 +1,9 @@
 /* sql_database.h - databases as sessions use them.
  *
- * A database is a namespace: table ids are global, and names are stored under the database's id.
- * A name that was never created reaches database 0. Once a client has written through such a name
- * it is an alias, and CREATE DATABASE refuses it, so that nobody's tables vanish.
+ * A database is a namespace: table ids are global, and names are stored under the database's id. A
+ * client that connects to a database that was never created uses database 0. Once it has written
+ * there, the name is recorded as an *alias* of database 0. CREATE DATABASE refuses an alias,
+ * because the new database would hide that client's tables.
  *
  * Functions that return a status may suspend. */
 #ifndef CAIRN_SQL_DATABASE_H
@@ -12,23 +13,26 @@
 
 enum { SQL_ALIASES_MAX = 100 };
 
-/* Sets 3D000. */
+/* Sets error 3D000, which says that the database does not exist, and returns its status. */
 enum status sql_database_refuse_missing(const char *name, struct sql_error *error);
 /* For the session of a job, whose user name and database id are set. Defaults and checks are then
  * evaluated with the privileges of `role`; 0 is the administrator. */
 enum status sql_database_enter_job(struct sql_context *context, uint32_t role,
                                    struct sql_error *error) MUST_CHECK;
-/* Before a statement that writes rows or changes the catalog. Records the alias, and makes DDL
- * conflict with DROP DATABASE unless it is global (on databases or roles). 3D000. */
+/* Call before a statement that writes rows or changes the catalog. Records the session's database
+ * name as an alias if necessary. Makes DDL conflict with a concurrent DROP DATABASE, unless the DDL
+ * `is_global` (on databases or roles). Fails with 3D000 if the database has been dropped. */
 enum status sql_database_prepare_write(struct sql_context *context, bool is_ddl, bool is_global,
                                        struct sql_error *error) MUST_CHECK;
-/* In the session's snapshot, where the name under which it connected is always known. 3D000. */
+/* Finds a database in the session's snapshot of the globals. The name under which the session
+ * connected finds the session's database. Fails with 3D000 if there is no such database. */
 enum status sql_database_find(const struct sql_context *context, const char *name,
                               const DatabaseDescriptor **out, struct sql_error *error) MUST_CHECK;
 /* 0A000 unless the first part of a three-part name is the current database. */
 enum status sql_database_check_qualifier(const struct sql_context *context, const char *name,
                                          struct sql_error *error) MUST_CHECK;
-/* A session in database 0 sees it under the name that the client gave. */
+/* Returns the database's name as this session sees it. A session in database 0 sees the name that
+ * its client connected with. */
 const char *sql_database_name(const struct sql_context *context,
                               const DatabaseDescriptor *database);
 /* Drops the tables, and then the row, of each database that is marked as dropped. It takes many

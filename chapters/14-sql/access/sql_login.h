@@ -10,14 +10,15 @@ enum { SQL_VERIFIER_ITERATIONS_MAX = 1000000 };
 struct sql_login {
     uint32_t oid; /* differs from that of any earlier role of the same name */
     bool can_login, superuser;
-    /* It has the privileges of pg_read_all_keys, pg_write_all_keys, pg_monitor. A superuser has. */
+    /* Whether the role has the privileges of pg_read_all_keys, pg_write_all_keys and pg_monitor.
+     * All are true for a superuser. */
     bool reads_keys, writes_keys, monitors;
     /* "SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey", or "" if there is no valid password. */
     char verifier[SQL_VERIFIER_MAX];
 };
 
-/* Looks a role up in a snapshot that is at most one second old. NOT_FOUND, or the status of a
- * failed read. On a coroutine; may suspend. */
+/* Looks a role up in a snapshot that is at most one second old. Returns NOT_FOUND if the role does
+ * not exist, or the status of a failed catalog read. Call it on a coroutine; may suspend. */
 enum status sql_login_find(struct sql_server *server, const struct request *request,
                            const char *name, struct sql_login *out, struct error *error) MUST_CHECK;
 

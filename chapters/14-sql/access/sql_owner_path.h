@@ -1,10 +1,10 @@
-/* sql_owner_path.h - name resolution for code that runs as a table's owner without asking for it,
- * such as a trigger that a cascade fires.
+/* sql_owner_path.h - name resolution for code that implicitly runs as a table's owner, such as a
+ * trigger that a cascade fires.
  *
- * Whoever chooses what a name means can have any code run with the owner's privileges. So the
- * caller's search path is replaced by the table's schema, the function's, the database's configured
- * path and public. Whatever the path, it finds neither the caller's objects nor other roles'
- * temporary ones. */
+ * A caller who controlled the search path could have any code run with the owner's privileges. So
+ * the caller's path is replaced by the table's schema, the function's schema, the database's
+ * configured path and public. Whatever the path, a lookup finds neither the caller's objects nor
+ * other roles' temporary objects. */
 #ifndef CAIRN_SQL_OWNER_PATH_H
 #define CAIRN_SQL_OWNER_PATH_H
 
@@ -12,7 +12,8 @@
 
 typedef enum status sql_owner_code(void *arg, struct sql_error *error);
 
-/* Calls `run` with that path. The owner is the current role, and has just replaced `caller`. */
+/* Calls `run` with the owner's search path. The current role must already have been switched from
+ * `caller` to the owner. */
 enum status sql_owner_path_run(struct sql_context *context, uint32_t caller,
                                const char *table_schema, sql_owner_code *run, void *arg,
                                struct sql_error *error) MUST_CHECK;

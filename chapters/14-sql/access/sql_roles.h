@@ -9,10 +9,11 @@
 
 #include "sql_acl.h"
 
-/* The session begins to act as this role, under its user name. */
+/* Makes `role` the session's role at login, under the session's user name. */
 void sql_roles_log_in(struct sql_context *context, uint32_t role);
 
-/* Also accepts "current_user", "current_role" and "session_user". 42704. */
+/* Finds a role by name; also accepts "current_user", "current_role" and "session_user". Fails with
+ * 42704 if there is no such role. */
 enum status sql_role_find(const struct sql_context *context, const char *name,
                           const RoleDescriptor **out, struct sql_error *error) MUST_CHECK;
 /* The same, but without authentication every unknown name finds the administrator. */
@@ -36,17 +37,18 @@ const struct sql_role_set *sql_roles_current(struct sql_context *context);
 /* May `member` SET ROLE to `role`? */
 bool sql_role_is_member(const struct sql_context *context, uint32_t member, uint32_t role);
 
-/* The settings "role" and "session_authorization". The first function checks a new value: 22023,
- * 42501. The second applies both after either has changed. */
+/* Checks a new value of the setting "role" or "session_authorization". Fails with 22023 if the role
+ * does not exist, and with 42501 if the session may not switch to it. */
 enum status sql_roles_check_setting(const struct sql_context *context, const char *setting,
                                     const char *value, struct sql_error *error) MUST_CHECK;
+/* Applies the values of both settings, after either has changed. */
 void sql_roles_settings_changed(struct sql_context *context, const char *authorization,
                                 const char *role);
 
 /* 42501 if only superusers may change the setting, and the session is not one. */
 enum status sql_settings_check_privilege(const struct sql_context *context, const char *name,
                                          struct sql_error *error) MUST_CHECK;
-/* Is it "role" or "session_authorization"? */
+/* Is `name` the setting "role" or "session_authorization"? */
 bool sql_settings_is_role(const char *name);
 
 #endif

@@ -17,8 +17,8 @@ struct sql_server;
 struct sql_check_service;
 
 struct sql_check_service *sql_check_service_new(struct sql_server *sql, struct rpc_server *server);
-/* Cancels the call under way. Before sql_server_free, and in the same step as rpc_server_free. NULL
- * is fine. */
+/* Cancels the call under way and frees the service, which may be NULL. Call it before
+ * sql_server_free, and do not return to the event loop between this call and rpc_server_free. */
 void sql_check_service_free(struct sql_check_service *service);
 
 #endif

@@ -2,8 +2,9 @@
  * range.
  *
  * Row IDs ascend, so all inserts into such a table go to its last range, and no split helps. When
- * the load splitter finds that (load_splitter.h), the table's descriptor gets a row ID from which
- * on rows lie in shards (sql_shards.h). No row is moved.
+ * the load splitter finds that (load_splitter.h), the table's descriptor records a row ID,
+ * `spread_from`, and rows from that ID upwards are stored in shards (sql_shards.h). No row is
+ * moved.
  *
  * Invariants
  *  1. No unsharded row has a row ID at or above `spread_from`: the transaction that sets it
@@ -19,10 +20,11 @@
 
 #include "sql_server.h"
 
-/* Most commands of a busy range go to `key` or behind it, in a cluster of so many nodes. Starts an
- * attempt in the background, unless one is running or feature level 3 is not enabled. */
+/* Reports that most commands of a busy range go to `key` or to later keys; `nodes` is the size of
+ * the cluster. Starts a background attempt to shard the table, unless one is running or feature
+ * level 3 is not enabled. */
 void sql_spreader_note_hot_key(struct sql_server *server, struct slice key, size_t nodes);
-/* Not on a coroutine. */
+/* Ends a running attempt and frees the spreader. Do not call it on a coroutine. */
 void sql_spreader_stop(struct sql_server *server);
 
 #endif

@@ -15,8 +15,8 @@
 #include "sql_bulk.h"
 #include "sql_job.h"
 
-/* What one worker keeps between the runs of its job. It sets `renew` and `arg`, and zeroes the
- * rest. */
+/* The state that one worker keeps between the runs of its job. The worker sets `renew` and `arg`,
+ * and zeroes the rest. */
 struct sql_sorted_build {
     /* Called about once per millisecond of work, to keep the job's lease. `rows`: the run's
      * progress, where reading and writing count half each. May suspend. Any failure ends the

@@ -7,15 +7,16 @@
 
 #include "sql_load.h"
 
-/* The entries of the table's last index, in the session's own transaction. The table may have
- * new storage afterwards (sql_load.h): read its descriptor again. 23505. */
+/* Builds the table's last index in the session's own transaction. The table may have new storage
+ * afterwards (sql_load.h), so read its descriptor again. Fails with 23505 if a unique index would
+ * have a duplicate. */
 enum status sql_index_fill(struct sql_context *context, const struct sql_table *table,
                            struct budget *memory, struct sql_error *error) MUST_CHECK;
 
-/* Its first attempt.
- * Writes all entries of indexes[index] of the load's table. The load has just begun.
- * OK with *done false: they could not be sorted, for lack of memory or temporary space or below
- * feature level 1, and the load is as it was. Suspends. 23505, 40001, 54000. */
+/* The first attempt of sql_index_fill: sorts and writes all entries of indexes[index] of the load's
+ * table. The load must have just begun. Returns OK with *done false, and writes nothing, if memory
+ * or temporary space is short or feature level 1 is not enabled. Fails with 23505 for a duplicate
+ * key, 40001 for a conflict, and 54000 if a size limit is exceeded. Suspends. */
 enum status sql_sorted_load(struct sql_load *load, uint32_t index, struct budget *memory,
                             bool *done, struct sql_error *error) MUST_CHECK;
 

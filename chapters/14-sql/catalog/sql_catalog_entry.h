@@ -1,9 +1,9 @@
 /* sql_catalog_entry.h - a table descriptor in a node's memory, and the time for which it is known
  * to be valid. sql_catalog_store.c keeps the cache of these entries.
  *
- * No node is told of a schema change. A transaction tells the ranges that it visits up to when its
- * descriptors are known to be valid, and they compare that with their fences (mvcc_fence.h).
- * Nothing here suspends. */
+ * Schema changes are not broadcast. Instead a transaction sends each range the timestamp up to
+ * which its descriptors are known to be valid. The range compares that with its fence, the
+ * timestamp of the table's last schema change (mvcc_fence.h). Nothing here suspends. */
 #ifndef CAIRN_SQL_CATALOG_ENTRY_H
 #define CAIRN_SQL_CATALOG_ENTRY_H
 
@@ -27,11 +27,11 @@ struct catalog_copy {
 /* Lives while somebody has pinned it or the cache holds it. */
 struct sql_catalog_entry {
     struct sql_table table;
-    hlc_timestamp from, until; /* the table was like this, at least between these, inclusive */
+    hlc_timestamp from, until; /* the descriptor is known to be valid in [from, until] */
 
     UT_hash_handle by_id, by_name; /* in the cache */
     enum entry_state state;
-    uint64_t statistics_hash; /* of the row that they are from; 0: none */
+    uint64_t statistics_hash; /* hash of the row that the statistics came from; 0: none */
     unsigned references;
     uint64_t confirmed_ns; /* `until` was issued after this time */
     bool maybe_stale;      /* read below the cache's changed_at: not used beyond `until` */
@@ -43,10 +43,11 @@ struct sql_catalog_entry {
 /* May the view's transaction use this entry instead of reading the catalog? */
 bool catalog_entry_is_usable(const struct sql_catalog_view *view,
                              const struct sql_catalog_entry *entry);
-/* The transaction is going to use the entry. From now on it fails if that is out of date. */
+/* Records that the transaction uses the entry. From now on the transaction fails if the entry is
+ * out of date. */
 void catalog_entry_expect(struct txn *txn, const struct sql_catalog_entry *entry);
-/* The view's transaction has ended, however. Updates the entries that it has used, and the
- * cache. */
+/* Call when the view's transaction has ended, whether or not it committed. Updates the entries that
+ * the transaction used, and the cache. */
 void catalog_learn(const struct sql_catalog_view *view);
 
 #endif

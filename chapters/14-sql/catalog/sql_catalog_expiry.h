@@ -1,11 +1,11 @@
-/* sql_catalog_expiry.h - outdates what was concluded from the catalog, where no fence protects it.
+/* sql_catalog_expiry.h - invalidates cached catalog lookups that no schema version check covers.
  *
  * A fence (sql_catalog_store.h) protects a descriptor that a statement uses. It cannot protect the
  * absence of a name in an earlier schema of the search path, or a session's cached privileges. Such
- * a conclusion carries the time at which it was read, and holds until the next change of any name
- * or descriptor. The node of the change notes that when the transaction ends. For the other nodes
- * the transaction writes a marker (txn_marker.h), over which writers do not conflict. A change in a
- * temporary schema concerns only its session. */
+ * a cached result carries the timestamp at which it was read, and is valid until the next change of
+ * any name or descriptor. The node that makes a change records it when the transaction ends. For
+ * the other nodes the transaction writes a marker (txn_marker.h), on which writers do not conflict.
+ * A change in a temporary schema affects only its own session. */
 #ifndef CAIRN_SQL_CATALOG_EXPIRY_H
 #define CAIRN_SQL_CATALOG_EXPIRY_H
 

@@ -5,13 +5,13 @@
 
 #include "sql_catalog_store.h"
 
-/* What the keys of all its rows begin with. */
+/* The length of the prefix that the keys of all rows of a table share. */
 enum { TABLE_PREFIX_BYTES = 8 };
 
 /* See sql_catalog_expiry.h. */
 struct catalog_expiry {
     hlc_timestamp changed_at; /* no change that the node knows of is later */
-    hlc_timestamp polled_at;  /* it knows of all changes up to here; 0: it has not looked yet */
+    hlc_timestamp polled_at;  /* the node knows all changes up to here; 0: it has not polled yet */
     uint64_t polled_ns;
 };
 
@@ -41,16 +41,18 @@ void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *sch
 struct slice catalog_table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]);
 struct sql_catalog_name catalog_decode_name(struct slice value);
 
-/* Also evicts the table from this node's cache when the transaction ends. */
+/* Raises the table's fence (mvcc_fence.h), so that transactions with an older descriptor fail. Also
+ * evicts the table from this node's cache when the transaction ends. */
 void catalog_raise_fence(struct sql_catalog_view *view, const struct sql_table *table);
 /* Evicts what is cached under the name when the transaction ends. It may be a table that another
  * node has dropped or renamed. */
 void catalog_evict_name(struct sql_catalog_view *view, const char *schema, const char *name);
-/* Evicts all that the view's transaction has used. */
+/* Evicts every descriptor that the view's transaction has used. */
 void catalog_evict_used(const struct sql_catalog_view *view);
 /* Evicts a cached descriptor that is older than `now`. */
 void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_table *now);
-/* Decodes a value of KEY_STATISTICS. Only its ID, columns and row count may be used. CORRUPT. */
+/* Decodes a value of KEY_STATISTICS. Only the ID, columns and row count of *out may be used.
+ * Returns CORRUPT if the bytes are malformed. */
 enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
                                       struct sql_table *out, struct sql_error *error) MUST_CHECK;
 
@@ -59,11 +61,13 @@ enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
 enum status catalog_storage_is_empty(struct sql_catalog_view *view, const struct sql_table *table,
                                      bool *empty, struct sql_error *error) MUST_CHECK;
 
-/* sql_catalog_expiry.c: a name was not found; a name or its descriptor was written; the view's
- * transaction has ended. */
+/* These three are in sql_catalog_expiry.c. Records in view->pins that a name was not found. */
 void catalog_note_miss(const struct sql_catalog_view *view, const char *schema, const char *name);
+/* Records that the transaction has written a name or its descriptor, and writes the marker for
+ * other nodes unless the change concerns only this session. */
 enum status catalog_note_change(struct sql_catalog_view *view, const char *schema, const char *name,
                                 struct sql_error *error) MUST_CHECK;
+/* Call when the view's transaction has ended: invalidates the lookups that its changes affect. */
 void catalog_expire(struct sql_catalog_view *view);
 
 /* As sql_catalog_view_catch_up, but also for a transaction whose snapshot cannot be old. */

@@ -4,15 +4,17 @@
 
 #include "codec.h"
 
-/* When a restore writes a key. Nothing refers to a row before it exists. */
+/* The phase in which a restore writes a key. The order ensures that no row is restored before a row
+ * that it refers to. */
 enum restore_phase {
     RESTORE_DATA,
     RESTORE_CATALOG,
-    RESTORE_FINISH, /* what starts jobs and admits sessions */
+    RESTORE_FINISH, /* keys that start jobs and admit sessions */
     RESTORE_NEVER
 };
 
-/* The numbers are stored. A comment gives the rest of the key, and the value or its header. */
+/* The numbers are stored. Each comment gives the rest of the key, and then the value or the header
+ * that describes the value. */
 #define SQL_KEY_KINDS(X)                                                                           \
     X(KEY_LAST_ID, 1, RESTORE_CATALOG)       /* the last table ID given out */                     \
     X(KEY_NAME, 2, RESTORE_CATALOG)          /* schema | name: the ID of a table or index */       \
@@ -42,9 +44,11 @@ enum { SQL_CATALOG_TABLE_ID = 0 };
 /* Its value is the last table ID given out, u64le; without it, SQL_RESERVED_ID_MAX. */
 #define SQL_CATALOG_LAST_ID_KEY SQL_CATALOG_PREFIX(KEY_LAST_ID)
 enum { SQL_RESERVED_ID_MAX = 100 };
-/* Of descriptors, databases and roles: the OIDs of the next one would not fit 32 bits. */
+/* The largest ID of a descriptor, database or role. The OIDs of a larger ID would not fit in 32
+ * bits. */
 enum { SQL_CATALOG_ID_MAX = (1 << 24) - 65 };
-/* Likewise for the IDs of replaced storage. They lie above all others, and below the limit. */
+/* The key of the last ID given to replacement storage. Such IDs are at least SQL_STORAGE_ID_MIN,
+ * which is above all other IDs, and below SQL_STORAGE_ID_LIMIT. */
 #define SQL_CATALOG_LAST_STORAGE_KEY SQL_CATALOG_PREFIX(KEY_LAST_STORAGE)
 #define SQL_STORAGE_ID_MIN (UINT64_C(1) << 24)
 #define SQL_STORAGE_ID_LIMIT (UINT64_C(1) << 56)

@@ -6,14 +6,16 @@
 
 #include "sql_context.h"
 
-/* OK: a descriptor may have this name, so look it up. NOT_FOUND leaves `error` alone; the plan that
- * is being bound expires with either answer. Not for temporary schemas. May suspend. */
+/* Returns OK if a descriptor may have this name, and the caller must then look it up. Returns
+ * NOT_FOUND, without setting `error`, if none has. In both cases the plan that is being bound
+ * expires with the answer. Do not use it for temporary schemas. May suspend. */
 enum status sql_catalog_probe(struct sql_context *context, const char *schema, const char *name,
                               struct sql_error *error) MUST_CHECK;
-/* The same for all slots of a function (sql_overload.h), given the name of the first. Bit 0 stands
- * for slot 1. `fresh` replaces the node's answer. While the view has a `definition`, the first
- * fresh answer for a name also renews its cached descriptors, and is then repeated, so that all
- * bindings of a schema change choose among the same functions. */
+/* Probes all slots of a function (sql_overload.h), given the descriptor name of the first slot.
+ * Sets a bit in *slots for each that may be occupied; bit 0 is slot 1. `fresh` reads the catalog
+ * and replaces the node's cached answer. During a schema change (the view has a `definition`), the
+ * first fresh probe of a name also renews its cached descriptors, and later probes repeat that
+ * answer, so that all bindings choose among the same functions. */
 enum status sql_catalog_probe_slots(struct sql_context *context, const char *schema,
                                     const char *name, bool fresh, uint32_t *slots,
                                     struct sql_error *error) MUST_CHECK;

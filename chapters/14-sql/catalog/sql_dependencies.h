@@ -1,7 +1,8 @@
-/* sql_dependencies.h - what depends on what. DROP, RENAME and pg_depend use only this list.
+/* sql_dependencies.h - the dependency graph of catalog objects. DROP, RENAME and pg_depend rely on
+ * it alone.
  *
- * It is computed from the descriptors, each of which says what it needs. A query depends on whole
- * relations here; which columns it uses is found by binding it (sql_ddl_text.h). */
+ * The graph is computed from the descriptors, each of which lists the objects that it needs. Here a
+ * query depends on whole relations; to find the columns that it uses, bind it (sql_ddl_text.h). */
 #ifndef CAIRN_SQL_DEPENDENCIES_H
 #define CAIRN_SQL_DEPENDENCIES_H
 
@@ -49,10 +50,10 @@ enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables table
 /* NULL if there is none. */
 struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id);
 
-/* For a descriptor that is about to be stored: lists the other objects that it needs, except for
- * its schema and the parents of its foreign keys, and renews its copies of them. A descriptor is
- * thus decoded without further reads, and its fence covers its types and functions. CONFLICT if one
- * of those has been dropped. May suspend. */
+/* Call for a descriptor that is about to be stored. Lists the other objects that it needs, except
+ * for its schema and the parents of its foreign keys, and refreshes its embedded copies of them. A
+ * descriptor can thus be decoded without further reads, and its fence covers its types and
+ * functions. Returns CONFLICT if one of the objects has been dropped. May suspend. */
 enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
                              struct sql_table *table, struct sql_dependencies *out,
                              struct sql_error *error) MUST_CHECK;

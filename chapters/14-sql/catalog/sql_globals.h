@@ -1,10 +1,10 @@
 /* sql_globals.h - databases and roles: the catalog objects that belong to no database.
  *
  * They are few and change rarely, so each node caches an immutable snapshot of all of them and
- * validates it by reading the version, a unique number that every change replaces.
- * Writers lock the version, so they run one at a time.
- * But a role that may not administer others must not hold up those who do. It takes the lock only
- * for its commit, which fails if a database or role has changed meanwhile.
+ * validates it by reading the version, a unique number that every change replaces. Writers lock the
+ * version, so they run one at a time. But a role that may not administer other roles must not block
+ * the administrators. Its transaction takes the lock only for the commit, which fails if a database
+ * or role has changed meanwhile.
  *
  * Database 0 and the predefined roles are in every snapshot, whether or not they have a row.
  *
@@ -70,8 +70,8 @@ enum status sql_globals_get(struct sql_server *server, const struct request *req
                             uint64_t max_age_ns, struct sql_globals **held,
                             struct sql_error *error) MUST_CHECK;
 void sql_globals_release(struct sql_globals *globals); /* NULL is allowed */
-/* The same for context->identity.globals, which includes the changes of the session's transaction.
- * Pointers into the previous snapshot become invalid. */
+/* As sql_globals_get, for context->identity.globals, which includes the changes of the session's
+ * transaction. Pointers into the previous snapshot become invalid. */
 enum status sql_globals_refresh(struct sql_context *context, uint64_t max_age_ns,
                                 struct sql_error *error) MUST_CHECK;
 
@@ -79,7 +79,7 @@ enum status sql_globals_refresh(struct sql_context *context, uint64_t max_age_ns
 enum status sql_globals_read(const struct sql_server *server, struct txn *txn,
                              struct sql_globals **held, struct sql_error *error) MUST_CHECK;
 
-/* 57P03 while the cluster is being restored. */
+/* Fails with 57P03 while the cluster is being restored from a backup. */
 enum status sql_globals_check_restored(const struct sql_globals *globals,
                                        struct sql_error *error) MUST_CHECK;
 
@@ -105,6 +105,7 @@ enum status sql_globals_keep_database(struct txn *txn, uint64_t id,
                                       struct sql_error *error) MUST_CHECK;
 enum status sql_globals_keep_role(struct txn *txn, uint32_t oid,
                                   struct sql_error *error) MUST_CHECK;
+/* Sets *dropped if sql_globals_note_dropped has recorded a database of this name. */
 enum status sql_globals_was_dropped(struct txn *txn, const char *name, bool *dropped,
                                     struct sql_error *error) MUST_CHECK;
 
@@ -114,12 +115,15 @@ enum status sql_globals_was_dropped(struct txn *txn, const char *name, bool *dro
  * Changes appear in a snapshot only after the next call. */
 enum status sql_globals_lock(struct sql_server *server, struct txn *txn, struct sql_globals **held,
                              struct sql_error *error) MUST_CHECK;
-/* The same for the session's transaction and snapshot. It may leave the lock to the next one. */
+/* As sql_globals_lock, for the session's transaction and snapshot. If the role may not administer
+ * other roles, the lock is deferred to sql_globals_before_commit. */
 enum status sql_globals_begin_change(struct sql_context *context,
                                      struct sql_error *error) MUST_CHECK;
+/* Takes the lock on the version, if sql_globals_begin_change has deferred it. */
 enum status sql_globals_before_commit(struct sql_context *context,
                                       struct sql_error *error) MUST_CHECK;
-/* After a transaction that may have changed them: the node's next reader validates its snapshot. */
+/* Call after a transaction that may have changed databases or roles. Makes the node's next reader
+ * validate the cached snapshot. */
 void sql_globals_expire(struct sql_server *server);
 
 enum status sql_globals_put_database(struct txn *txn, const DatabaseDescriptor *database,

@@ -21,7 +21,7 @@
 #include "sql_catalog_keys.h"
 #include "txn.h"
 
-/* The names of the holds of a database's feeds begin with this; it takes the database's id. */
+/* A printf format, given a database's ID, for the name prefix of the holds of its change feeds. */
 #define SQL_FEED_HOLD_PREFIX "feed/%" PRIu64 "/"
 
 struct sql_hold {
@@ -37,7 +37,8 @@ void sql_hold_encode(const struct sql_hold *hold, struct buf *key, struct buf *v
 enum status sql_hold_put(struct txn *txn, const struct sql_hold *hold,
                          struct error *error) MUST_CHECK;
 enum status sql_hold_delete(struct txn *txn, const char *name, struct error *error) MUST_CHECK;
-/* Both return expired holds too, in the arena. NOT_FOUND leaves `error` alone. */
+/* Both functions also return expired holds, and allocate in `arena`. sql_hold_get returns
+ * NOT_FOUND, without setting `error`, if there is no such hold. */
 enum status sql_hold_get(struct txn *txn, const char *name, struct arena *arena,
                          struct sql_hold *out, struct error *error) MUST_CHECK;
 enum status sql_holds_list(struct txn *txn, struct arena *arena, struct sql_hold **holds,

@@ -1,8 +1,8 @@
-/* sql_context.h - what a running statement needs of its session: the transaction, the identity,
- * the settings in effect, the memory budget, cancellation, and the way to the client.
+/* sql_context.h - what a running statement needs of its session: the transaction, the identity, the
+ * settings in effect, the memory budget, cancellation, and the sink for results.
  *
  * Every session embeds one context. Code below session/ receives the context and never the session;
- * what it must ask of the session layer is in sql_upcalls.h. A context is used on its session's
+ * it calls the session layer through sql_upcalls.h. A context is used on its session's
  * coroutine. */
 #ifndef CAIRN_SQL_CONTEXT_H
 #define CAIRN_SQL_CONTEXT_H
@@ -27,19 +27,19 @@ struct sql_refreshing {
     uint64_t emptied_id; /* the view, if it has new storage and so lacks its old rows; else 0 */
 };
 
-/* The state that each statement has for itself, also one that runs within another. */
+/* The state of one statement. A statement that runs within another has its own frame. */
 struct sql_statement_frame {
     const struct sql_statement_frame *outer; /* NULL: it is the client's statement */
-    struct sql_system *system;               /* what it knows of the catalog; or NULL */
+    struct sql_system *system;               /* its snapshot for pg_catalog; or NULL */
     struct sql_lock_waits *lock_waits;       /* what pg_blocking_pids has collected; or NULL */
     struct sql_copy *copy;                   /* NULL unless it is a COPY */
-    struct sql_references *references;       /* to be settled when it ends */
+    struct sql_references *references;       /* foreign-key work due when it ends */
     const struct sql_load *load;             /* of the rows that it is inserting; or NULL */
     struct sql_trigger_log *trigger_log;     /* sql_triggers.h; NULL unless it writes rows */
     bool runs_inner;                         /* a statement of sql_inner.h */
-    bool keeps_reads;                        /* what is read now must be true at the commit */
-    bool loose_reads; /* it need not be, whatever the isolation level; this wins */
-    /* The catalog view's, while another frame is on top of this one: */
+    bool keeps_reads;                        /* its reads are validated at the commit */
+    bool loose_reads; /* its reads are never validated; overrides keeps_reads */
+    /* Saved from the catalog view while another frame is on top of this one: */
     struct sql_catalog_pins *pins;
     bool loose_catalog;
 };
@@ -73,11 +73,11 @@ struct sql_context {
     struct sql_modes modes; /* of the open block */
     struct sql_catalog_view catalog;
     unsigned statements_done, savepoint_count;
-    bool gave_out;          /* some of its output has reached the sink */
+    bool gave_out;          /* some of the transaction's output has reached the sink */
     uint64_t written_bytes; /* buffered, and charged to `memory` */
     struct sql_changes changes;
     struct sql_session_sequences sequences;
-    struct sql_references *deferred; /* to be settled at the commit */
+    struct sql_references *deferred; /* foreign-key work due at the commit */
     struct sql_deferral deferral;
     struct sql_on_commit on_commit;
 
@@ -94,7 +94,7 @@ struct sql_context {
     unsigned restrictions;             /* those of them that are restricted (sql_inner.h) */
     uint64_t writes_begun; /* counts the session's INSERTs, UPDATEs and DELETEs, nested or not */
     uint64_t epoch;        /* rises with each statement but a nested query, and with each setting */
-    /* The innermost refresh that has called them; may be NULL. */
+    /* The innermost REFRESH MATERIALIZED VIEW that has called those functions; may be NULL. */
     const struct sql_refreshing *refreshing;
     /* Takes notices in place of the sink; may be NULL. */
     void (*hold_notice)(struct sql_context *context, enum sql_notice_severity severity,
@@ -116,15 +116,17 @@ static inline struct txn *sql_transaction(struct sql_context *context) {
 }
 
 /* Takes the lock that a statement needs on a table or view, until the transaction ends. Waits only
- * for a replicated lock (sql_table_locks.h). 40001, 40P01, 55P03, CANCELLED. */
+ * for a replicated lock (sql_table_locks.h). Fails with 40001 if the table has changed during the
+ * wait, 40P01 in a deadlock, 55P03 after lock_timeout, and CANCELLED if the statement is
+ * cancelled. */
 static inline enum status sql_lock_table(struct sql_context *context, const struct sql_table *table,
                                          enum ast_table_lock mode, struct sql_error *error) {
     return context->upcalls->lock.table(context, table, mode, error);
 }
 
-/* The same for a schema change, with the mode that PostgreSQL takes. Unless the statement is
- * `alone` in its transaction, it keeps other schema changes out. A mode from SHARE up also keeps
- * writers out, and moves the snapshot past their commits. */
+/* Locks a table for a schema change, with the mode that PostgreSQL takes. Unless the statement is
+ * `alone` in its transaction, the lock excludes other schema changes. SHARE and stronger modes then
+ * also exclude writers, and move the snapshot past their commits. Fails as sql_lock_table does. */
 static inline enum status sql_lock_for_change(struct sql_context *context,
                                               const struct sql_table *table,
                                               enum ast_table_lock mode, bool alone,
@@ -138,30 +140,34 @@ static inline bool sql_is_alone(const struct sql_context *context, bool last) {
     return context->state == TRANSACTION_IDLE && last && context->statements_done == 0;
 }
 
-/* Those of the open block, or else the defaults. */
+/* Returns the transaction modes of the open block, or else the session's defaults. */
 const struct sql_modes *sql_modes_current(const struct sql_context *context);
 /* Is the transaction READ ONLY or historical? */
 bool sql_modes_forbid_writes(const struct sql_context *context);
-/* 25006 if so. `command` names what would write: "INSERT", "nextval()". */
+/* Fails with 25006 if sql_modes_forbid_writes. `command` names the write for the message, such as
+ * "INSERT" or "nextval()". */
 enum status sql_modes_check_write(struct sql_context *context, const char *command,
                                   struct sql_error *error) MUST_CHECK;
 
 /* ---- the statement --------------------------------------------------------------------------- */
 
-/* Its client may have taken its time: what it waits for next has all of the time again that there
- * is to find a leader. */
+/* Restarts the deadline of the statement's requests, such as the time to find a leader. Call it
+ * after a wait for the client or for a lock, and between the batches of long work, so that these do
+ * not use up that time. */
 void sql_statement_go_on(struct sql_context *context);
-/* A statement's budget, below the session's own or another statement's of it. */
+/* Initializes *out as a statement's memory budget, with the limit of statement_memory. `parent` is
+ * the budget of the session, or of another of its statements. */
 void sql_statement_budget(const struct sql_context *context, struct budget *parent,
                           struct budget *out);
-/* CONFLICT if a table that the statement was planned with, and in which it looked for nothing, is
- * not what the plan takes it for. Where it did look, it has been told. */
+/* Verifies the descriptors of the tables that the statement was planned with but has not read; a
+ * read verifies its table's descriptor itself. Returns CONFLICT if one is out of date. */
 enum status sql_statement_check(struct sql_context *context, struct sql_error *error) MUST_CHECK;
-/* What a failed statement ends with: its own status; or CONFLICT (try again) if it was judged by a
- * catalog that is out of date. */
+/* Returns the status with which a failed statement should end. That is `status`, unless the error
+ * may stem from an outdated descriptor: then it is CONFLICT, so that the statement is retried. A
+ * CONFLICT in a historical transaction becomes error 72000. */
 enum status sql_statement_confirm(struct sql_context *context, enum status status,
                                   struct sql_error *error) MUST_CHECK;
-/* Sets 72000 and returns INVALID, so that the statement is not retried. */
+/* Sets error 72000 (snapshot too old) and returns INVALID, so that the statement is not retried. */
 enum status sql_history_too_old(hlc_timestamp timestamp, struct sql_error *error);
 
 /* ---- the client ------------------------------------------------------------------------------ */
@@ -171,14 +177,14 @@ static inline const char *sql_setting(const struct sql_context *context, const c
     return context->upcalls->settings.show(context, name);
 }
 
-/* `tag` has SQL_TAG_MAX bytes. */
+/* Copies `text` to the command tag `tag`, a buffer of SQL_TAG_MAX bytes. */
 void sql_set_tag(char *tag, const char *text);
 /* These send a notice unless client_min_messages suppresses it. */
 void sql_notice_send(struct sql_context *context, enum sql_notice_severity severity,
                      const struct sql_error *notice);
 void sql_notice(struct sql_context *context, enum sql_notice_severity severity,
                 const char *sqlstate, const char *message);
-/* NOTICE: relation "t" already exists, skipping */
+/* Sends a notice of the form: relation "t" already exists, skipping */
 void sql_notice_skip(struct sql_context *context, const char *sqlstate, const char *what,
                      const char *name, const char *why);
 

@@ -54,8 +54,8 @@ struct sql_identity {
     bool validated;              /* `globals`, during the running statement */
     bool has_user_schema;        /* the default search path includes "$user" */
     bool hides_rows;             /* this transaction writes a table that it may not read */
-    bool
-        applies_defaults; /* stored settings, whose privileges were checked when they were stored */
+    /* Stored settings are being applied. Privileges were checked when they were stored. */
+    bool applies_defaults;
     struct sql_rights rights;
     struct sql_current_roles current;
 };

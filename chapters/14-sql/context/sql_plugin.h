@@ -32,16 +32,18 @@ struct sql_plugin {
     /* Between transactions, as sql_session_deliver describes. May suspend. */
     bool (*deliver)(struct sql_context *context);
 
-    /* A savepoint, an exception block or a statement begins. `roll_back` undoes what the
-     * transaction has done since then; 0 stands for its beginning. */
+    /* `mark` is called when a savepoint, an exception block or a statement begins. `roll_back`
+     * undoes what the transaction has done since that mark; mark 0 is the start of the
+     * transaction. */
     uint64_t (*mark)(struct sql_context *context);
     void (*roll_back)(struct sql_context *context, uint64_t mark);
     /* May suspend and write through context->txn. A failure fails the commit. */
     enum status (*before_commit)(struct sql_context *context, struct sql_error *error);
-    /* Also before a transaction is retried. `committed` is 0 unless it committed writes. */
+    /* Called when a transaction ends, and before one is retried. `committed` is 0 unless the
+     * transaction committed writes. */
     void (*end_transaction)(struct sql_context *context, bool succeeded, hlc_timestamp committed);
 
-    /* The client's statement is run again; it has ended, well or not. */
+    /* Called before the client's statement is retried, and when it has succeeded or failed. */
     void (*repeat_statement)(struct sql_context *context);
     void (*end_statement)(struct sql_context *context);
 
@@ -49,9 +51,9 @@ struct sql_plugin {
     const struct sql_inverted_ops *inverted;  /* sql_inverted.h */
     const struct sql_overload_ops *overloads; /* sql_overload.h */
 
-    /* These two may suspend. The first adds rows to a system table that can have rows
-     * (sql_system_rows.h). The second is asked before sql_system_answer, and passes a question
-     * on with NOT_FOUND. */
+    /* Both may suspend. `list_rows` adds rows to a system table that can have rows
+     * (sql_system_rows.h). `answer` is tried before sql_system_answer, and returns NOT_FOUND for a
+     * question that the plug-in does not handle. */
     void (*list_rows)(struct system_rows *rows);
     enum status (*answer)(struct sql_context *context, enum sql_question question,
                           const struct sql_datum *args, uint32_t arg_count, struct arena *arena,
@@ -82,7 +84,7 @@ void sql_plugins_repeat_statement(struct sql_context *context);
 void sql_plugins_end_statement(struct sql_context *context);
 const struct sql_trigger_ops *sql_plugins_triggers(const struct sql_server *server);
 const struct sql_overload_ops *sql_plugins_overloads(const struct sql_server *server);
-/* 0A000 if the node has no plug-in for inverted indexes. */
+/* Finds the operations for inverted indexes. Fails with 0A000 if no plug-in provides them. */
 enum status sql_plugins_inverted(const struct sql_server *server,
                                  const struct sql_inverted_ops **out,
                                  struct sql_error *error) MUST_CHECK;

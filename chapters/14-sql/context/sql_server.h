@@ -40,7 +40,7 @@ struct sql_server {
     /* How many table locks were announced to this node, by table id modulo the size. */
     uint32_t lock_epochs[SQL_LOCK_EPOCHS];
     struct sql_context *temporary; /* sessions with temporary tables */
-    bool leftovers;                /* there may be such tables of sessions that have ended */
+    bool leftovers;                /* temporary tables of ended sessions may remain */
     struct sql_sweep *sweep;       /* NULL: this node sweeps nothing */
     struct sql_analyzer *analyzer; /* NULL: it analyzes only when told to */
     struct sql_spreader *spreader; /* NULL: it has never been needed */
@@ -57,12 +57,13 @@ struct sql_server {
     void *plugin_states[SQL_PLUGINS_MAX];
 };
 
-/* A value for the hidden key: unique in the cluster, increasing on this node. */
+/* Returns a row ID for the hidden primary key: unique in the cluster, and increasing on this
+ * node. */
 int64_t sql_rowid_next(struct sql_server *server);
-/* The smallest that a node could have made so long ago. */
+/* Returns the smallest row ID that any node could have generated `ago_ns` ago. */
 int64_t sql_rowid_before(struct sql_server *server, uint64_t ago_ns);
-/* A number that is the same for all that one node makes within a period of 62 ms. It decides
- * where rows are stored (sql_shards.h), so it must never change. */
+/* Returns a number that is the same for all row IDs that one node generates within a period of 62
+ * ms. It decides where rows are stored (sql_shards.h), so the computation must never change. */
 uint64_t sql_rowid_run(int64_t rowid);
 /* Fills server->converters[encoding] unless that has been done. Errors as for sql_converter_new. */
 enum status sql_server_open_converter(struct sql_server *server, int encoding,

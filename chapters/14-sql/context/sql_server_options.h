@@ -17,7 +17,7 @@ struct sql_execution_request;
 
 enum { SQL_VERIFIER_MAX = 256 };
 
-/* Of online index builds (sql_sorted_build.h). Tests lower them. */
+/* Sizes for online index builds (sql_sorted_build.h). Tests lower them. */
 struct sql_sorted_build_sizes {
     uint32_t unsorted_rows; /* that a job backfills before it begins to sort */
     uint32_t run_rows;      /* of its first sorted run */
@@ -28,8 +28,8 @@ struct sql_server_options {
     struct env *env;
     struct txn_manager *txns;
     struct ticket_clock *tickets; /* the manager's */
-    /* Asked for the sizes of tables: the ranges behind `kv`, or if that is NULL the engine,
-     * which then has all data. The engine also tells whether the disk is nearly full. */
+    /* Table sizes come from the ranges behind `kv`. If `kv` is NULL they come from `engine`, which
+     * then holds all data. The engine also reports whether the disk is nearly full. */
     struct kv *kv;
     struct engine *engine;
     struct metrics *metrics;
@@ -38,8 +38,9 @@ struct sql_server_options {
     const struct feature_gate *features; /* feature_level.h; NULL: everything is enabled */
     /* for deleting the rows of dropped tables; NULL: left to other nodes */
     struct co_pool *coroutines;
-    /* A number that changes whenever this node's replica of the catalog does. It spares an idle
-     * node the search for work that others have left (sql_sweep.c). NULL: it always searches. */
+    /* Returns a number that changes whenever this node's replica of the catalog does. While it is
+     * unchanged, the sweeper does not search for unfinished work (sql_sweep.c). If NULL, the
+     * sweeper always searches. */
     uint64_t (*catalog_progress)(void *arg);
     void *catalog_progress_arg;
     uint64_t retention_ns;     /* of the ranges (mvcc_collect.h); 0: the default */
@@ -49,18 +50,22 @@ struct sql_server_options {
                                 const struct sql_execution_request *request, struct arena *arena,
                                 char *tag, struct sql_error *error);
     const struct sql_plugin *plugins[SQL_PLUGINS_MAX]; /* unused places come last */
-    /* Of all sessions together; 0: 1 GiB. One session may have half of it, one statement a quarter,
-     * unless its client says less or more by SET statement_memory. Above: 53200. */
+    /* The memory limit of all sessions together; 0: 1 GiB. One session may use half of it, and one
+     * statement a quarter, unless the client sets statement_memory. Exceeding a limit is error
+     * 53200. */
     uint64_t memory_bytes;
-    bool large_transactions;   /* their limit follows that memory; false: it is 64 MiB */
-    const char *hint_dir;      /* for the counts of sql_changes.h; borrowed. NULL: none are saved */
-    const char *spill_dir;     /* for temporary files; copied. NULL: nothing spills */
-    uint64_t spill_bytes;      /* of all temporary files together; 0: 16 GiB. Above: 53400 */
-    uint64_t analyze_after_ns; /* a table has changed much (sql_analyzer.h); 0: never */
+    bool large_transactions; /* the write limit follows memory_bytes; false: it is 64 MiB */
+    const char *hint_dir;    /* for the counts of sql_changes.h; borrowed. NULL: none are saved */
+    const char *spill_dir;   /* for temporary files; copied. NULL: nothing spills */
+    /* The limit of all temporary files together (error 53400); 0: 16 GiB. */
+    uint64_t spill_bytes;
+    /* The delay before a much-changed table is analyzed (sql_analyzer.h); 0: never. */
+    uint64_t analyze_after_ns;
     const struct sql_sorted_build_sizes *sorted_build; /* borrowed; NULL: the defaults */
-    /* without a setting of the client; 0: 60 s to find a leader, no other limit */
+    /* Applies unless the client sets its own timeout. 0: 60 s to find a leader, and no other
+     * limit. */
     uint64_t statement_timeout_ns;
-    /* Clients prove who they are: unknown roles and database names are refused. */
+    /* Clients must authenticate, and unknown roles and database names are refused. */
     bool authenticates;
     bool strict_databases; /* unknown database names are refused in any case */
     /* Makes a SCRAM verifier in PostgreSQL's format, on the session's coroutine. NULL: passwords

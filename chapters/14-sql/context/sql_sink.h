@@ -25,9 +25,9 @@ struct sql_result_column {
     bool is_record;               /* the text of a row; clients see the type record */
 };
 
-/* How a session speaks to its client. All run on the session's coroutine; a status other than OK
- * ends the statement with it (CLOSED: the client has gone). Borrowed arguments are valid during the
- * call. */
+/* The callbacks through which a session sends results to its client. All run on the session's
+ * coroutine. A status other than OK ends the statement with that status; CLOSED means that the
+ * client has disconnected. Borrowed arguments are valid during the call. */
 struct sql_sink_ops {
     /* The shape of the rows that follow; once for each statement that returns rows, before them.
      * Not called for portals: their client has asked by sql_prepared_columns. Optional. */
@@ -36,29 +36,31 @@ struct sql_sink_ops {
     enum status (*rows)(void *arg, const struct sql_batch *batch);
     /* Does the client get this column in the binary format? Optional. */
     bool (*is_binary)(void *arg, size_t column);
-    /* A statement of sql_session_run has ended well: "INSERT 0 1", "SELECT 3", "BEGIN"; "" for an
-     * empty statement. */
+    /* Reports the command tag of a statement of sql_session_run that has succeeded: "INSERT 0 1",
+     * "SELECT 3", "BEGIN"; "" for an empty statement. */
     enum status (*tag)(void *arg, const char *tag);
     void (*notice)(void *arg, enum sql_notice_severity severity, const struct sql_error *notice);
     /* A setting that clients are told about has changed (application_name, client_encoding, ...).
      * Optional. */
     void (*parameter)(void *arg, const char *name, const char *value);
-    /* COPY, in pieces of any size. Optional: without copy_begin it is refused. Data comes `from`
-     * the client, empty at the end and valid until the next call (INVALID: the client gives up, and
-     * `error` has the reason); or it goes there, one row a call. */
+    /* COPY. Optional: without copy_begin, COPY is refused. If `from` is true, copy_read returns the
+     * client's data in chunks of any size, each valid until the next call, and an empty chunk at
+     * the end. It returns INVALID, with the reason in `error`, if the client aborts. Otherwise
+     * copy_write sends one row per call. */
     enum status (*copy_begin)(void *arg, bool from, bool binary, size_t column_count);
     enum status (*copy_read)(void *arg, struct slice *data, struct sql_error *error);
     enum status (*copy_write)(void *arg, struct slice data);
-    void (*copy_end)(void *arg); /* whatever became of it */
-    /* From a session that ran NOTIFY. May suspend as `rows` does. Optional. */
+    void (*copy_end)(void *arg); /* called after success and after failure */
+    /* Delivers a notification from a session that ran NOTIFY. May suspend as `rows` does.
+     * Optional. */
     enum status (*notification)(void *arg, uint32_t pid, const char *channel, const char *payload);
     /* Sends buffered output now, and suspends while the client is behind. Optional. */
     enum status (*flush)(void *arg);
     /* The session is to be disconnected, with this FATAL error. Called from the loop or from any
      * coroutine; must neither suspend nor free the session. Optional. */
     void (*terminate)(void *arg, const struct sql_error *reason);
-    /* Likewise: stop waiting for the client. The statement was canceled or timed out, or there is
-     * work for sql_session_deliver. */
+    /* Tells the sink to stop waiting for the client, because the statement was canceled or timed
+     * out, or sql_session_deliver has work. The rules of `terminate` apply. */
     void (*interrupt)(void *arg);
 };
 

@@ -12,7 +12,7 @@
 
 /* ---- catalog/ -------------------------------------------------------------------------------- */
 
-/* Who is concerned by a name, or by a change of the catalog. */
+/* Which sessions a name, or a change of the catalog, affects. */
 enum sql_name_scope { SQL_SCOPE_NONE, SQL_SCOPE_SESSION, SQL_SCOPE_CLUSTER };
 
 /* Keeps descriptors alive, for as long as a plan needs them. Embedded in its owner; zero-filled is
@@ -20,8 +20,8 @@ enum sql_name_scope { SQL_SCOPE_NONE, SQL_SCOPE_SESSION, SQL_SCOPE_CLUSTER };
 struct sql_catalog_pins {
     struct sql_catalog_entry **entries;
     size_t count, capacity;
-    enum sql_name_scope missed; /* the widest of the names that were sought and not found, */
-    hlc_timestamp missed_at;    /* and when the first of them was */
+    enum sql_name_scope missed; /* the widest scope of the names that were not found */
+    hlc_timestamp missed_at;    /* the read timestamp of the first such lookup */
 };
 
 /* On the stack while code runs with the search path of a table's owner (sql_owner_path.h). */
@@ -34,19 +34,19 @@ struct sql_owner_path {
     const char *table_schema, *rest; /* which consists of these */
 };
 
-/* Embedded in its owner. */
 /* The overloads that one schema change has listed (sql_catalog_probe.h). */
 struct sql_definition_scope {
     struct arena *arena;
     struct sql_listed_name *names;
 };
 
+/* A transaction's access to the catalog. Embedded in its owner. */
 struct sql_catalog_view {
     struct sql_catalog_cache *cache;
     struct txn *txn;
     uint64_t began_ns;             /* when `txn` began */
-    struct sql_catalog_pins *pins; /* of whoever looks: set before a find */
-    struct sql_catalog_pins used;  /* what the transaction has gone by */
+    struct sql_catalog_pins *pins; /* receives the descriptors found: set it before a lookup */
+    struct sql_catalog_pins used;  /* the descriptors that the transaction has relied on */
     const char *const *path;       /* schemas, for names without one; ends with NULL */
     bool changed;          /* this transaction has changed the catalog: the cache is bypassed */
     bool loose;            /* listings, and the absence of a table, are not validated */
@@ -54,7 +54,7 @@ struct sql_catalog_view {
     uint64_t database_id;  /* in which names are resolved and objects created */
     bool unicode;          /* its LC_CTYPE is C.UTF-8 rather than C */
     const struct feature_gate *features; /* NULL: all are enabled */
-    uint64_t newest_id;                  /* the last descriptor ID that it drew; 0: reported */
+    uint64_t newest_id;                  /* the last descriptor ID allocated; 0 once reported */
     enum sql_name_scope outdates;        /* what this transaction's changes make stale */
     hlc_timestamp changed_at;            /* the end of the session's last such transaction */
 
@@ -70,7 +70,7 @@ enum { SQL_PATH_MAX = 16 };
 struct sql_path {
     char *text; /* the setting, cut into names */
     const char *names[SQL_PATH_MAX + 2];
-    uint64_t hash;      /* of `names`: with another one a name may mean another table */
+    uint64_t hash;      /* of `names`; if it changes, a name may mean another table */
     bool names_role;    /* "$user" is among them */
     char temporary[48]; /* the schema of the session's temporary tables; "": it has had none */
     struct sql_context *next_temporary; /* sessions of the node that have one */
@@ -91,13 +91,13 @@ struct sql_session_sequences {
     struct sql_session_sequence {
         uint64_t id;
         char name[64]; /* "" until it is known to be a sequence */
-        bool known;    /* last is what currval answers */
-        int64_t last;  /* that it got */
-        uint64_t kept; /* it may go on so many times, in steps of */
+        bool known;    /* `last` is valid as the result of currval */
+        int64_t last;  /* the last value that the session got */
+        uint64_t kept; /* the number of reserved values after `last`, in steps of `increment` */
         int64_t increment;
         uint64_t version; /* of the descriptor when the kept values were reserved */
         bool confirmed;   /* this transaction has found that version still current */
-        /* For a retry: how the latest statement that changed it found it. */
+        /* For a retry: the state before the latest statement that changed this entry. */
         struct sql_sequence_before {
             uint64_t statement;
             int64_t last;
@@ -108,14 +108,14 @@ struct sql_session_sequences {
     struct sql_sequence_definition *definitions; /* made by this transaction, the latest first */
     uint32_t last_oid, last_oid_before;          /* for lastval(); 0: none */
     uint64_t statement;                          /* counts the session's attempts */
-    uint64_t read_in;                            /* the last of them that read a sequence's row */
+    uint64_t read_in;                            /* the last attempt that read a sequence's row */
     struct sql_sequences functions;
 };
 
 /* SET CONSTRAINTS */
 enum constraints_mode { CONSTRAINTS_AS_DECLARED, CONSTRAINTS_IMMEDIATE, CONSTRAINTS_DEFERRED };
 
-/* How far a transaction has got with its deferred keys; a savepoint keeps a copy. */
+/* The progress of a transaction's deferred foreign-key checks. A savepoint keeps a copy. */
 struct sql_deferral {
     enum constraints_mode mode;
     struct sql_references *last, *checked; /* in the session's list; NULL: none */

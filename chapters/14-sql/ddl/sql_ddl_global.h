@@ -6,12 +6,14 @@
 #include "sql_path.h"
 #include "sql_roles.h"
 
-/* After sql_globals_begin_change. */
+/* Runs GRANT or REVOKE of role memberships. Call sql_globals_begin_change first. */
 enum status ddl_grant_roles(struct ddl *ddl, const struct ast_grant *grant) MUST_CHECK;
 
-/* Removes what the database's descriptor says about a dropped schema. NULL: public. */
+/* Removes what the database's descriptor records about a dropped schema. A NULL `schema` means the
+ * schema public. */
 enum status ddl_forget_schema_grants(struct ddl *ddl, const struct sql_table *schema) MUST_CHECK;
-/* Drops the roles' permanent objects. 2BP01 if others depend on them, unless `cascade`. */
+/* Drops the permanent objects that the roles own. Fails with 2BP01 if other objects depend on them
+ * and `cascade` is false. */
 enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owners,
                                 bool public_schema, bool cascade) MUST_CHECK;
 
@@ -24,16 +26,17 @@ static inline bool ddl_same_lifetime(const struct sql_table *a, const struct sql
     return (!ddl_is_temporary(a) && !ddl_is_temporary(b)) || strcmp(a->schema, b->schema) == 0;
 }
 
-/* 0A000 below the feature level that introduced these statements. */
+/* Fails with 0A000 below the feature level that introduced these statements. */
 enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;
 /* Makes the transaction conflict with a DROP ROLE of a role that it stores a reference to. */
 enum status ddl_keep_role(struct ddl *ddl, uint32_t role) MUST_CHECK;
-/* Finds a role to which the session may give an object, and keeps it. 42704, 42501. */
+/* Finds the role `name` as an object's new owner, and applies ddl_keep_role to it. Fails with 42704
+ * if the role does not exist, and with 42501 if the current role is not a member of it. */
 enum status ddl_find_new_owner(struct ddl *ddl, const char *name, uint32_t *out) MUST_CHECK;
 /* Applies the statement's SET or RESET to a list of settings, which it replaces by a copy. */
 enum status ddl_change_settings(struct ddl *ddl, uint32_t database_oid,
                                 SettingDescriptor ***settings, size_t *count) MUST_CHECK;
-/* 0A000 unless CONNECTION LIMIT is -1. */
+/* Checks the value of CONNECTION LIMIT. Fails with 0A000 unless it is -1, which means no limit. */
 enum status ddl_check_connection_limit(struct ddl *ddl, const char *value) MUST_CHECK;
 
 #endif

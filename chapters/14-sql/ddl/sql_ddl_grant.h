@@ -19,12 +19,16 @@ struct ddl_object {
 
 struct ddl_object ddl_object_of(const struct sql_table *table);
 struct ddl_object ddl_object_of_database(struct ddl *ddl, const DatabaseDescriptor *database);
-/* 3F000; 42501 for a system schema. */
+/* Looks up the schema `name` and its access control list. Fails with 3F000 if the schema does not
+ * exist, and with 42501 if it is a system schema. */
 enum status ddl_find_schema(struct ddl *ddl, const char *name, struct ddl_object *out) MUST_CHECK;
-/* Stores its list. If it has no `table`, pointers into the session's globals become invalid. */
+/* Stores the object's access control list. If object->table is NULL, this reloads the session's
+ * globals, and pointers into them become invalid. */
 enum status ddl_save_object(struct ddl *ddl, const struct ddl_object *object) MUST_CHECK;
 
-/* The privileges that the statement names. 42601, 0LP01. */
+/* Sets *out to the privileges that the statement names, or for ALL to all that the object can have.
+ * Fails with 42601 for an unknown privilege, and with 0LP01 for one that does not apply to this
+ * kind of object. */
 enum status ddl_requested_privileges(struct ddl *ddl, const struct ddl_object *object,
                                      uint32_t *out) MUST_CHECK;
 /* Grants or revokes, as the statement says, for each of its grantees. */

@@ -9,19 +9,20 @@
 #include "sql_dependencies.h"
 #include "sql_expansion.h"
 
-/* One statement. */
+/* The state of one DDL statement. */
 struct ddl {
     struct sql_context *context;
     const struct sql_prepared *prepared;
     const struct ast_statement *statement;
-    bool alone;                       /* it is a transaction by itself */
-    struct sql_catalog_view *catalog; /* `pins` hold what was found until the end */
+    bool alone; /* it is a transaction by itself */
+    /* Its `pins` keep descriptors alive until the statement ends. */
+    struct sql_catalog_view *catalog;
     struct arena *arena;
-    char *tag; /* where it says how many rows there are */
+    char *tag; /* the command tag, for statements that report a row count */
     struct sql_error *error;
 };
 
-/* 0A000 below that feature level. */
+/* Fails with 0A000, naming `feature`, if the cluster is below this feature level. */
 enum status ddl_require_level(struct ddl *ddl, uint32_t level, const char *feature) MUST_CHECK;
 static inline enum status ddl_require_level_2(struct ddl *ddl, const char *feature) {
     return ddl_require_level(ddl, FEATURE_LEVEL_2, feature);
@@ -29,49 +30,54 @@ static inline enum status ddl_require_level_2(struct ddl *ddl, const char *featu
 static inline enum status ddl_require_level_3(struct ddl *ddl, const char *feature) {
     return ddl_require_level(ddl, FEATURE_LEVEL_3, feature);
 }
-/* sql_lock_for_change */
+/* Locks the table for this statement, as sql_lock_for_change does. */
 enum status ddl_lock(struct ddl *ddl, const struct sql_table *table,
                      enum ast_table_lock mode) MUST_CHECK;
-/* For binding what the statement says. */
+/* Returns a sql_build with which to bind the statement's types and expressions. */
 struct sql_build *ddl_build(struct ddl *ddl);
 
 /* ---- finding --------------------------------------------------------------------------------- */
 
-/* From the catalog itself. NOT_FOUND leaves the error alone. */
+/* Looks an object up in the stored catalog, and not in the cache. Returns NOT_FOUND, without
+ * setting the error, if there is none. */
 enum status ddl_find(struct ddl *ddl, const struct ast_relation *relation,
                      const struct sql_table **out) MUST_CHECK;
-/* The same; 42P01 if there is none. */
+/* As ddl_find, but fails with 42P01 if there is no such object. */
 enum status ddl_find_existing(struct ddl *ddl, const struct ast_relation *relation,
                               const struct sql_table **out) MUST_CHECK;
-/* 42703 and 42704 if there is none. */
+/* These fail with 42703 if the table has no such column, and with 42704 if it has no such
+ * constraint. */
 enum status ddl_find_column(struct ddl *ddl, const struct sql_table *table, const char *name,
                             const struct sql_table_column **out) MUST_CHECK;
 enum status ddl_find_constraint(struct ddl *ddl, const struct sql_table *table, const char *name,
                                 struct sql_part *out) MUST_CHECK;
-/* Where something new of this name belongs. 3F000. */
+/* Chooses the schema for a new object of this name. Fails with 3F000 if that schema does not exist,
+ * 42501 if the role may not create objects in it, and 42P16 if a temporary object names a permanent
+ * schema. */
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) MUST_CHECK;
-/* Every table, sequence and view of a schema, or with NULL of the database, in the arena. The
- * commit fails if another transaction adds, changes or drops any. */
+/* Lists every table, sequence and view of `schema`, or of the whole database if that is NULL, in
+ * the arena. The commit fails if another transaction adds, changes or drops any. */
 enum status ddl_find_all(struct ddl *ddl, const char *schema,
                          struct sql_catalog_tables *out) MUST_CHECK;
-/* The same for the database, to search it for what depends on some objects. The caller passes those
- * objects and what it finds to ddl_watch, before it takes a lock or looks up a name: either may
- * move the snapshot. Changes to the rest then cause no conflict. */
+/* Lists the whole database, in order to search it for the dependents of some objects. The caller
+ * must pass those objects and their dependents to ddl_watch before it takes a lock or looks up a
+ * name, because either may move the snapshot. Changes to other objects then cause no conflict. */
 enum status ddl_search_all(struct ddl *ddl, struct sql_catalog_tables *out) MUST_CHECK;
 static inline enum status ddl_watch(struct ddl *ddl, uint64_t id) {
     return sql_catalog_watch(ddl->catalog, id, ddl->error);
 }
-/* The same with the dependencies, to find those on `object`, which it watches; or with NULL on any.
- * For a temporary object it reads only the temporary schema, if no others can depend on that. */
+/* As ddl_search_all, but builds the dependency graph, in order to find the dependents of `object`,
+ * to which it applies ddl_watch. Pass NULL to find those of any object. For a temporary object it
+ * reads only the temporary schema, unless objects outside that schema may depend on it. */
 enum status ddl_read_graph(struct ddl *ddl, const struct sql_table *object,
                            struct sql_graph *out) MUST_CHECK;
-/* Whether a new name may be taken. False without an error: it exists, and IF NOT EXISTS was said,
- * and the client has been told. 42P07. */
+/* Sets *is_free if no relation in `schema` has this name. If one has, fails with 42P07, unless
+ * `if_not_exists`: then it sends the client a notice and returns OK. */
 enum status ddl_check_free(struct ddl *ddl, const char *schema, const char *name,
                            bool if_not_exists, bool *is_free) MUST_CHECK;
 void ddl_notice(struct ddl *ddl, const char *sqlstate, const char *format, ...) PRINTF_LIKE(3, 4);
-/* relation "t" does not exist, skipping */
+/* Sends a notice of the form: relation "t" does not exist, skipping */
 void ddl_notice_skip(struct ddl *ddl, const char *sqlstate, const char *what, const char *name,
                      const char *why);
 
@@ -81,23 +87,26 @@ void ddl_notice_skip(struct ddl *ddl, const char *sqlstate, const char *what, co
 struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, const char *name);
 /* Stores a new table, view, sequence or schema, with its owner's default privileges. */
 enum status ddl_create_object(struct ddl *ddl, struct sql_table *table) MUST_CHECK;
-/* `table` NULL: the schema public. */
+/* Makes the role `name` the owner of `table`, or of the schema public if `table` is NULL. */
 enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table,
                              const char *name) MUST_CHECK;
-/* Stores another definition of an object, and renews the copies of it in other descriptors. */
+/* Stores a changed descriptor, and refreshes the copies of it in other descriptors. */
 enum status ddl_store(struct ddl *ddl, struct sql_table *changed) MUST_CHECK;
-/* The same for the `changed` nodes. If names or labels have changed, stored texts follow them. */
+/* As ddl_store, for each node of the graph that has `changed` set. With `renames`, stored SQL texts
+ * are rewritten to use the new names and labels. */
 enum status ddl_store_changes(struct ddl *ddl, const struct sql_graph *graph,
                               bool renames) MUST_CHECK;
 /* SET SCHEMA or RENAME TO; the other argument is NULL. */
 enum status ddl_rename(struct ddl *ddl, const struct sql_table *object, const char *schema,
                        const char *name) MUST_CHECK;
-/* DROP, for objects that the caller has found. 2BP01 unless `cascade`. */
+/* Drops objects that the caller has found. Fails with 2BP01 if other objects depend on them and
+ * `cascade` is false. */
 enum status ddl_drop_ids(struct ddl *ddl, struct sql_catalog_ids ids, bool cascade) MUST_CHECK;
-/* The text as it is stored: with what the binder has noted about it written out. */
+/* Returns `query` in the form in which it is stored: with the binder's `expansions` applied, such
+ * as qualified names and the columns of `*`. */
 enum status ddl_write_out(struct ddl *ddl, const char *query, struct sql_expansions *expansions,
                           const char **out) MUST_CHECK;
-/* 42501 with this message. */
+/* Sets error 42501 (insufficient privilege) with a printf-style message, and returns its status. */
 #define ddl_deny(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_INSUFFICIENT_PRIVILEGE, __VA_ARGS__)
 
 #endif

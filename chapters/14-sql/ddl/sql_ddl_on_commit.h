@@ -7,11 +7,11 @@
 
 #include "sql_context.h"
 
-/* The transaction may write to this table, whether or not it has an action. */
+/* Records that the transaction may write to this table. The table need not have an action. */
 void sql_on_commit_note_write(struct sql_context *context, uint64_t table_id);
-/* Before the commit. May suspend. */
+/* Performs the ON COMMIT actions. Call it before the commit. May suspend. */
 enum status sql_on_commit_run(struct sql_context *context, struct sql_error *error) MUST_CHECK;
-/* When the transaction is over, however it ended. */
+/* Updates the session's list of tables. Call it after the commit or the rollback. */
 void sql_on_commit_end(struct sql_context *context, bool committed);
 
 #endif

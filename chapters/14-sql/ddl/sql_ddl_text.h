@@ -6,7 +6,8 @@
  *   FROM public.person   becomes   FROM public.member person(id, nick)
  *
  * The rest of the query stays as it is, so no name in it can be captured, and USING and NATURAL
- * join the same columns. The caller proves that by binding the new text and comparing meanings.
+ * join the same columns. The caller verifies this by binding the new text and comparing the two
+ * values of `meaning`.
  *
  * If a text cannot be bound, say because a function is missing, its qualified names are edited all
  * the same. */
@@ -24,7 +25,7 @@ struct ddl_binding {
     bool is_unclear;    /* it cannot be bound, and may name a changed object in an unknown way */
 };
 
-/* Fills in the second half of `binding`. May suspend. */
+/* Binds `text`, and sets `meaning`, `edited` and `is_unclear` in `binding`. May suspend. */
 enum status ddl_bind_text(struct ddl *ddl, const struct sql_table *table,
                           const struct sql_text *text, struct ddl_binding *binding) MUST_CHECK;
 

@@ -14,10 +14,10 @@ extern const struct prompt_command sql_shell_commands[];
 
 /* The plug-ins of the prompt and the servers. A later chapter sets them before shell_main. */
 extern const struct sql_plugin *sql_shell_plugins[SQL_PLUGINS_MAX];
-/* Lists those in a server's options, and with PLAIN=1 also plain_sql_plugin. */
+/* Adds sql_shell_plugins to a server's options, and with PLAIN=1 also plain_sql_plugin. */
 void sql_shell_add_plugins(struct sql_server_options *options);
 
-/* A layer's open_client, intercept and on_error. */
+/* The open_client, intercept and on_error callbacks of a struct shell_layer. */
 void sql_shell_open(void);
 bool sql_shell_run(const char *line);
 void sql_shell_on_error(const char *line, const struct error *error);

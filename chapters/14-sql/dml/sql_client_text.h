@@ -10,10 +10,12 @@
 
 struct sql_run;
 
-/* Replaces *text by UTF-8 with standard strings, in `arena` if anything changes. 22021. */
+/* Converts *text to UTF-8 with standard-conforming strings, in `arena` if anything changes. Fails
+ * with 22021 if the text is not valid in the client's encoding. */
 enum status sql_client_text_normalize(const struct sql_context *context, struct arena *arena,
                                       struct slice *text, struct sql_error *error) MUST_CHECK;
-/* 22P05 if the client's encoding lacks a character of the rows. May suspend. */
+/* Fails with 22P05 if the rows contain a character that the client's encoding lacks. May
+ * suspend. */
 enum status sql_client_text_check(struct sql_context *context, const struct sql_batch *rows,
                                   struct sql_error *error) MUST_CHECK;
 /* The same for the rows of RETURNING (may be NULL), which must fail before the commit if at all. */

@@ -10,8 +10,9 @@
 
 /* What the header line has shown. Zero-filled at first. */
 struct sql_copy_advice {
-    const char *separator; /* about the separator that it seems to have; NULL: the expected one */
-    bool header_is_title;  /* it has only one field, though there are more columns */
+    /* Names the separator that the file seems to use; NULL: the expected one. */
+    const char *separator;
+    bool header_is_title; /* it has only one field, though there are more columns */
 };
 
 /* Examines the header. True, with `warning` set, if it names the columns in another order. */

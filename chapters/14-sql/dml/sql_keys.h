@@ -18,15 +18,17 @@ const struct sql_index *sql_keys_referenced_index(const struct sql_table *parent
                                                   const struct sql_foreign_key *key);
 /* Whether equal values of the two types have the same encoding in a key. */
 bool sql_keys_encode_alike(enum sql_type a, enum sql_type b);
-/* Locks the parents FOR KEY SHARE and counts those that exist; they must still exist at commit.
- * `values`: `count` keys, one after the other, without NULLs and encoded like the parent's columns.
- * Needs a referenced index. Suspends; 40001, 40P01. */
+/* Locks the parent rows FOR KEY SHARE, and sets *found to the number that exist. The commit
+ * verifies that they still exist. `values` holds `count` keys, one after the other, without NULLs
+ * and encoded like the parent's columns. sql_keys_referenced_index must find an index. Suspends.
+ * Fails with 40001 after a conflict, and with 40P01 in a deadlock. */
 enum status sql_keys_lock_parents(struct txn *txn, const struct sql_table *parent,
                                   const struct sql_foreign_key *key, const struct sql_datum *values,
                                   uint32_t count, struct arena *arena, uint64_t *found,
                                   struct sql_error *error) MUST_CHECK;
-/* The commit fails if a row of `child` that was written after `since` has one of the keys. `values`
- * as above, but encoded like the child's columns. Needs txn_may_exclude. Never suspends. */
+/* Makes the commit fail if a row of `child` that was written after `since` has one of the keys.
+ * `values` is as above, but encoded like the child's columns. txn_may_exclude must be true. Never
+ * suspends. */
 enum status sql_keys_exclude_children(struct txn *txn, const struct sql_table *child,
                                       const struct sql_foreign_key *key,
                                       const struct sql_datum *values, uint32_t count,

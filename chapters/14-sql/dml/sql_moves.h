@@ -13,7 +13,8 @@
 
 #include "sql_context.h"
 
-/* Call for each updated row; the arrays have all columns. Never suspends. TOO_LARGE. */
+/* Call for each updated row; the arrays have all columns. Writes a marker if the primary key has
+ * changed. Returns TOO_LARGE if that exceeds the transaction's write limit. Never suspends. */
 enum status sql_moves_note(struct sql_context *context, const struct sql_table *table,
                            const struct sql_datum *old_row, const struct sql_datum *new_row,
                            struct sql_error *error) MUST_CHECK;

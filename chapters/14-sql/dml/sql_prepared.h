@@ -24,17 +24,18 @@ struct sql_prepared {
     int64_t created_us;
     bool from_sql; /* by PREPARE or DECLARE, and not by the protocol */
 
-    /* The columns that the client was told at first: NULL before the first binding. */
+    /* The result columns as first described to the client; NULL before the first binding. */
     struct sql_result_column *told;
     size_t told_count;
 
     /* The binding, made again when the catalog has changed. */
     struct arena arena;
     struct sql_catalog_pins pins;
-    bool
-        bound_for_all; /* also for other transactions: not to a catalog that this one has changed */
+    /* Whether other transactions may reuse the binding. They may not if it saw a schema change of
+     * this transaction, or if the statement is SQL_REBINDS. */
+    bool bound_for_all;
     uint64_t settings_hash;            /* of those settings on which the binding depends */
-    struct sql_expansions *expansions; /* as of sql_build */
+    struct sql_expansions *expansions; /* as in struct sql_build */
     struct sql_variables *variables;   /* likewise */
     struct sql_build build;
     struct bound_statement *bound; /* of CREATE INDEX */
@@ -46,8 +47,8 @@ struct sql_prepared {
     struct sql_prepared *origin; /* whose binding it has taken over; or NULL */
 };
 
-/* Without a statement yet. `memory`: where its budget lies below; it outlives the last
- * reference. */
+/* Creates a prepared statement with one reference and no `statement` yet. `memory` is the parent of
+ * its budget, and must outlive the last reference. */
 struct sql_prepared *sql_prepared_new(const struct sql_context *context, struct budget *memory,
                                       const char *name);
 void sql_prepared_release(struct sql_prepared *prepared);

@@ -5,24 +5,24 @@
 #include "sql_references.h"
 #include "sql_row_store.h"
 
-enum { CHILD, PARENT }; /* places in sql_inner.tables */
+enum { CHILD, PARENT }; /* indexes into sql_inner.tables */
 
 /* One foreign key, seen from one of its sides. */
 struct reference {
     const struct sql_foreign_key *key;
     const struct sql_table *child, *parent;
-    bool from_parent; /* the written rows are those referred to */
-    bool restricted;  /* so was the statement that wrote them (sql_inner.h) */
+    bool from_parent; /* the written rows are the referenced ones */
+    bool restricted;  /* the writing statement was security-restricted (sql_inner.h) */
     uint32_t *places; /* of the key's columns in the written table */
-    /* each once: keys; of parents: as they were, then as they are now */
+    /* The distinct keys that were written. For parents: the old key, followed by the new one. */
     struct sql_row_store rows;
     struct sql_row_index index;
-    bool updated; /* parents have other keys; else they are gone */
+    bool updated; /* the parents' keys were updated; otherwise the parents were deleted */
     bool deferred;
     bool whole_table;           /* all children are checked, and `rows` stays empty */
     struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
     struct sql_row_index moved_index;
-    bool chained; /* a parent took a key before another one had left it */
+    bool chained; /* one parent took a key before another parent had given it up */
 };
 
 struct sql_references {
@@ -39,7 +39,8 @@ struct sql_references {
 };
 
 void references_free_list(struct sql_references **list);
-/* Checks the noted keys, or runs the action (sql_references_settle.c). May suspend. 23503. */
+/* Checks the recorded keys, or runs the referential action (sql_references_settle.c). Fails with
+ * 23503 if the foreign key is violated, and with 0A000 if the item is `chained`. May suspend. */
 enum status references_settle_item(struct sql_context *context, const struct reference *item,
                                    struct sql_error *error) MUST_CHECK;
 

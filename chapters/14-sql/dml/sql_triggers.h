@@ -33,10 +33,11 @@ struct sql_trigger_ops {
     enum status (*before)(struct sql_trigger_write *write, enum sql_row_event event,
                           const struct sql_batch *old, const uint32_t *places,
                           struct sql_batch *rows, struct sql_error *error);
-    /* As sql_references_note. */
+    /* Records a written row for the AFTER triggers. The rows are as for sql_references_note. */
     enum status (*after)(struct sql_trigger_write *write, const struct sql_datum *old_row,
                          const struct sql_datum *new_row, struct sql_error *error);
-    /* The write has ended, well or not: queues the AFTER triggers, and frees write->state. */
+    /* Called when the write has succeeded or failed. Queues the AFTER triggers, and frees
+     * write->state. */
     void (*end)(struct sql_trigger_write *write);
     /* Before the first row, even if there is none: runs the BEFORE STATEMENT triggers. */
     enum status (*begin)(struct sql_trigger_write *write, enum sql_plan_kind kind,

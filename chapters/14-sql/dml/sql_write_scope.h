@@ -8,7 +8,7 @@
 
 #include "sql_plan.h"
 
-/* `key` is one of the written table's. */
+/* Must the write check the parent of `key`, a foreign key of the written table? */
 bool sql_write_may_need_parent(const struct sql_plan *plan, const struct sql_foreign_key *key);
 bool sql_write_may_affect_children(const struct sql_plan *plan);
 /* Whether it deletes rows or assigns to a unique column. Triggers are not considered. */

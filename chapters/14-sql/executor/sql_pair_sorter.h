@@ -15,7 +15,8 @@ struct sql_pair {
     struct slice key, value;
 };
 
-/* `memory` pays for it and gives the pace. `spill` and `work_bytes` as in sql_exec_options. */
+/* The sorter is charged to `memory`, and yields through that budget's pace. `spill` and
+ * `work_bytes` are as in sql_exec_options. */
 struct sql_pair_sorter *sql_pair_sorter_new(struct budget *memory, struct sql_spill_space *spill,
                                             uint64_t work_bytes);
 void sql_pair_sorter_free(struct sql_pair_sorter *sorter);

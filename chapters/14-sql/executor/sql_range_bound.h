@@ -7,13 +7,14 @@
 
 struct sql_range_bound {
     struct sql_datum value; /* comparable with the keys */
-    bool beyond;            /* the true bound lies further out than the key's type reaches */
+    bool beyond;            /* the true bound is outside the range of the key's type */
 };
 
-/* The sort key of the current row plus or minus the offset, which is not NULL. The offset is a
- * bigint, a double, a numeric or an interval, to suit the key. A NULL key is its own bound. 22013
- * if the offset is negative or NaN, 22008 if a timestamp overflows. Digits are put in `arena`.
- * `is_lower`: the frame has the values from the bound upwards. */
+/* Computes the current row's sort key plus or minus `offset`. The offset is not NULL, and is a
+ * bigint, a double, a numeric or an interval, to suit the key. A NULL key is its own bound.
+ * `is_lower` says that the frame has the values from the bound upwards. The digits of a numeric are
+ * allocated in `arena`. Fails with 22013 if the offset is negative or NaN, and with 22008 if a
+ * timestamp overflows. */
 enum status sql_range_bound(struct arena *arena, const struct sql_clock *clock,
                             const struct sql_datum *key, const struct sql_datum *offset, bool minus,
                             bool is_lower, struct sql_range_bound *out,

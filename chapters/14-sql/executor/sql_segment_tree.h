@@ -24,7 +24,7 @@ struct sql_segment_tree;
 
 /* Is the result exactly the same however the rows are divided into blocks? */
 bool sql_segment_tree_supports(const struct sql_expr *call);
-/* In node->memory. Suspends and fails as `fold` does. */
+/* Builds the tree in node->memory. Suspends and fails as `fold` does. */
 enum status sql_segment_tree_build(const struct sql_segment_source *source,
                                    struct sql_segment_tree **out,
                                    struct sql_error *error) MUST_CHECK;

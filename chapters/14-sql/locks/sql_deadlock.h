@@ -6,9 +6,11 @@
 
 #define SQL_DEADLOCK_SEARCH_NS NS_PER_S /* PostgreSQL's default deadlock_timeout */
 
-/* For the session list, in the arena. Never suspends. */
+/* Describes the locks that the session holds and awaits, for the session list, in `arena`. Never
+ * suspends. */
 Cairn__SessionLocks *sql_locks_describe(const struct sql_session *session, struct arena *arena);
-/* For a session that waits for an advisory lock: 40P01 if it is the victim of a cycle. Suspends. */
+/* Call while the session waits for an advisory lock. Fails with 40P01 if the session is chosen as
+ * the victim of a deadlock. Suspends. */
 enum status sql_locks_check_deadlock(struct sql_session *session,
                                      struct sql_error *error) MUST_CHECK;
 

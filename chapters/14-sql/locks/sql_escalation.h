@@ -1,16 +1,18 @@
 /* sql_escalation.h - a large write that meets concurrent writers takes a table lock.
  *
- * Row locks are limited, and none covers a row that is yet to be inserted. Beyond them a write is
- * only validated, so a large one could lose against small ones for ever. It takes the table lock
+ * A transaction may hold only a limited number of row locks, and none covers a row that is yet to
+ * be inserted. Unlocked rows are only validated at the commit, so a large write could lose
+ * conflicts with small ones for ever. A large write therefore escalates to a table lock
  *
  *  - after it has lost conflicts. It is then repeated without its row locks, for which other
  *    writers may be waiting, and takes a new snapshot once they have finished;
- *  - before it runs out of row locks, if the commit comes later: it could not be repeated then.
- *    It goes on where it is. A repetition would double the work, and leave gaps in sequences.
+ *  - before it runs out of row locks, if a later statement commits the transaction, since the write
+ *    could not be retried at that point. It continues without a restart, because a restart would
+ *    double the work and leave gaps in sequences.
  *
- * The lock holds back new writers. Earlier ones get some time to finish, and may continue after it.
- * SELECT FOR UPDATE waits too, or the UPDATE that follows would wait while it holds a row. The
- * checks of foreign keys wait only if the statement deletes rows or assigns to a key.
+ * The lock blocks new writers. Earlier writers get some time to finish, and may continue after that
+ * time. SELECT FOR UPDATE waits too, or the UPDATE that follows would wait while it holds a row.
+ * The checks of foreign keys wait only if the statement deletes rows or assigns to a key.
  *
  * The lock only decides who waits; the commit validates as always. So in a deadlock the lock is
  * released, and no transaction fails (sql_deadlock.c). */
@@ -21,7 +23,7 @@
 
 enum { SQL_ESCALATION_TABLES_MAX = 8 };
 
-/* Of a session. Zero-filled at first. */
+/* The escalation state of a session. Zero-filled at first. */
 struct sql_escalation {
     struct sql_escalation_table {
         uint64_t id;

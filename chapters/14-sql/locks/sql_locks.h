@@ -16,11 +16,12 @@ struct sql_locks {
     size_t row_count;
 };
 
-/* In the arena; within a statement of `context`. Suspends. `waits_only`: without granted row locks,
- * and without a warning about nodes that do not answer. */
+/* Collects the cluster's locks into `arena`. Call it within a statement of `context`; it suspends.
+ * With `waits_only`, it omits granted row locks, and does not warn about nodes that do not
+ * answer. */
 enum status sql_locks_collect(struct sql_context *context, bool waits_only, struct arena *arena,
                               struct sql_locks *out, struct sql_error *error) MUST_CHECK;
-/* NULL if it is not the transaction of a client session. */
+/* Returns the session that runs `txn`; NULL if that is not the transaction of a client session. */
 const Cairn__SessionActivity *sql_locks_owner(const struct sql_locks *locks, struct txn_id txn);
 /* The session's index; session_count if there is none. */
 size_t sql_locks_find(const struct sql_locks *locks, uint32_t pid);
@@ -36,7 +37,8 @@ enum ast_table_lock sql_lock_standard_mode(uint32_t mode);
 bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id, uint32_t mode,
                             bool replicated);
 
-/* sql_system_locks.c: pg_locks and SQL_ASK_BLOCKERS, whose findings last for a statement. */
+/* In sql_system_locks.c: the table pg_locks, and pg_blocking_pids, whose data is cached for the
+ * statement. sql_locks_forget_waits frees that cache. */
 extern const struct system_schema system_locks;
 enum status system_blocking_pids(struct sql_context *context, uint32_t pid, struct arena *arena,
                                  struct sql_datum *out, struct sql_error *error) MUST_CHECK;

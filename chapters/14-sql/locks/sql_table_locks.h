@@ -31,7 +31,7 @@
 
 #include "sql_session_internal.h"
 
-/* A local lock: sql_lock_table. */
+/* Takes a local lock. This implements sql_lock_table (sql_context.h), which lists the errors. */
 enum status sql_table_locks_take(struct sql_context *context, const struct sql_table *table,
                                  enum ast_table_lock mode, struct sql_error *error) MUST_CHECK;
 /* For sql_lock_for_change. Readers never wait: ACCESS EXCLUSIVE becomes EXCLUSIVE. Two changes of
@@ -41,38 +41,45 @@ enum status sql_table_locks_take(struct sql_context *context, const struct sql_t
 enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
                                        enum ast_table_lock mode,
                                        struct sql_error *error) MUST_CHECK;
-/* Claims an escalated lock without waiting. The caller holds ROW EXCLUSIVE, and announces the lock
- * if it is *taken. It is not if it is unnecessary, or if no claim can be made now. */
+/* Claims an escalated lock without waiting. The caller holds ROW EXCLUSIVE, and must announce the
+ * lock if *taken is set. *taken is false if the lock is unnecessary, or if no claim can be made
+ * now. */
 enum status sql_table_locks_escalate(struct sql_context *context, const struct sql_table *table,
                                      enum ast_table_lock mode, bool *taken,
                                      struct sql_error *error) MUST_CHECK;
-/* False if the session has none on the table. It may be suspended meanwhile. Never suspends. */
+/* Releases the session's escalated locks on the table, and returns whether it released any. The
+ * session may be suspended at the time. Never suspends. */
 bool sql_table_locks_release_escalated(struct sql_session *session, uint64_t table_id);
-/* For released callers: the ordinary EXCLUSIVE lock. False if it is unnecessary or unavailable. */
+/* This function and the next two serve code written against earlier releases, and use the ordinary
+ * EXCLUSIVE lock. Returns false if that lock is unnecessary or unavailable. */
 bool sql_table_locks_may_exclude_writers(struct sql_context *context,
                                          const struct sql_table *table);
-/* Takes it and moves the snapshot. OK also if it gives up, after a few seconds or a deadlock. */
+/* Takes the EXCLUSIVE lock and moves the snapshot. Also returns OK if it gives up, after a few
+ * seconds or in a deadlock. */
 enum status sql_table_locks_exclude_writers(struct sql_context *context,
                                             const struct sql_table *table,
                                             struct sql_error *error) MUST_CHECK;
-/* Takes it if that needs no wait, and leaves the snapshot alone. */
+/* Takes the EXCLUSIVE lock if that needs no wait. Does not move the snapshot. */
 enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
                                                 const struct sql_table *table,
                                                 struct sql_error *error) MUST_CHECK;
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);
-/* Waits until sql_alter_refuse_busy accepts the table. 55P03, 40P01, CANCELLED. CONFLICT: the job
- * cannot end before this transaction. */
+/* Waits for the table's schema change job, until sql_alter_refuse_busy accepts the table. Fails
+ * with 55P03 after lock_timeout, 40P01 in a deadlock, CANCELLED if the statement is cancelled, and
+ * CONFLICT if the job cannot end before this transaction does. */
 enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id,
                                       struct sql_error *error) MUST_CHECK;
-/* For LOCK TABLE. Sets *excluded, unless no other transaction can have ended because of the request
- * or ahead of it: then what the caller has read of the catalog may be out of date. 55P03, 40P01,
- * 40001, 53200, CANCELLED. */
+/* Takes the lock of LOCK TABLE. Sets *excluded if the request waited or made a claim: another
+ * transaction may then have ended, so what the caller has read of the catalog may be out of date.
+ * Fails with 55P03 under `nowait` or after lock_timeout, 40P01 in a deadlock, 40001 after a
+ * conflict, 53200 if the node has too many locks, and CANCELLED if the statement is cancelled. */
 enum status sql_table_locks_request(struct sql_session *session, const struct sql_table *table,
                                     enum ast_table_lock mode, bool nowait, bool *excluded,
                                     struct sql_error *error) MUST_CHECK;
-/* Moves the transaction's snapshot, if it has one, to the present. CONFLICT. */
+/* Moves the transaction's snapshot, if it has one, to the present. Returns CONFLICT if what the
+ * transaction has read has changed since. */
 enum status sql_table_locks_catch_up(struct sql_context *context,
                                      struct sql_error *error) MUST_CHECK;
 /* Before the commit. CONFLICT if a lock has been broken, or its lease has run out. */

@@ -7,11 +7,12 @@
 
 extern const struct system_schema system_globals, system_privileges;
 
-/* By name or by OID; *out is NULL for an unknown OID. */
+/* Finds a database by name or by OID. Sets *out to NULL for an unknown OID. */
 enum status system_find_database(struct sql_context *context, const struct sql_datum *named,
                                  struct arena *arena, const DatabaseDescriptor **out,
                                  struct sql_error *error) MUST_CHECK;
-/* SQL_ASK_PRIVILEGE and SQL_ASK_MEMBERSHIP. */
+/* Answers SQL_ASK_PRIVILEGE and SQL_ASK_MEMBERSHIP, for has_table_privilege, pg_has_role and the
+ * like. */
 enum status system_has_privilege(struct sql_context *context, enum sql_question asked,
                                  const struct sql_datum *args, struct arena *arena,
                                  struct sql_datum *out, struct sql_error *error) MUST_CHECK;

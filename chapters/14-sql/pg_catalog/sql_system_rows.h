@@ -15,7 +15,7 @@ struct system_relation {
     const struct sql_index *index; /* NULL: the table itself */
 };
 
-/* Which descriptors something needs. */
+/* Which descriptors a lookup needs to read. */
 enum system_scope {
     SYSTEM_NOTHING,
     SYSTEM_SCHEMAS,
@@ -29,7 +29,7 @@ struct sql_system {
     unsigned references;
     struct sql_system *older; /* of the same statement */
     enum system_scope scope;
-    struct sql_catalog_ids subjects; /* unless SYSTEM_ALL: those that it describes completely */
+    struct sql_catalog_ids subjects; /* unless SYSTEM_ALL: the objects that are fully described */
     bool names_arrays;               /* as in its lookup */
     bool has_built_in;               /* the system's own tables are among the relations */
     struct sql_context *context;     /* while its statement runs */
@@ -41,7 +41,7 @@ struct sql_system {
     const struct system_constraint *constraints; /* by OID */
     size_t constraint_count;
     struct system_rows *made;         /* the tables that were read */
-    const struct sql_table **schemas; /* but for those that every database has */
+    const struct sql_table **schemas; /* excluding those that every database has */
     size_t schema_count;
     const struct sql_table **types; /* by OID */
     size_t type_count;
@@ -65,7 +65,8 @@ struct system_rows {
     struct sql_error *error;
 };
 
-/* What the running statement sees of this object, and perhaps of others. May suspend. */
+/* Returns a snapshot of the catalog, as the running statement sees it, that describes the object
+ * `oid` and perhaps others. May suspend. */
 enum status system_about(struct sql_context *context, uint32_t oid, struct sql_system **out,
                          struct sql_error *error) MUST_CHECK;
 /* NULL if there is none. */
@@ -75,11 +76,12 @@ const struct sql_table *system_find_type(const struct sql_system *system, uint32
 /* The OID of a relation's row type; its array type has the next one. 0: it has none. */
 uint32_t system_row_type(const struct system_relation *relation);
 uint32_t system_schema_oid(const struct sql_system *system, const char *schema);
-/* 0: there is none. */
+/* Returns the OID of the first built-in function of this name, or 0 if there is none. */
 uint32_t system_function_oid(const char *name);
 /* Is this relation the first of its name along the search path? */
 bool system_is_visible(const struct sql_system *system, const char *schema, const char *name);
-/* Of any type, as format_type prints it. NULL if there is none. */
+/* Returns the name of a built-in or user-defined type, as format_type prints it; NULL if there is
+ * no such type. */
 const char *system_type_name(struct sql_system *system, uint32_t oid);
 /* Brings the session's snapshot of databases and roles up to date, once for each statement. */
 enum status system_read_globals(struct sql_context *context, struct sql_error *error) MUST_CHECK;
@@ -89,7 +91,7 @@ struct sql_datum system_acl_text(const struct sql_context *context, const struct
 
 static inline struct sql_datum number(int64_t value) { return sql_datum_int(SQL_INT8, value); }
 static inline struct sql_datum truth(bool value) { return sql_datum_bool(value); }
-/* NULL: NULL. */
+/* A NULL pointer yields SQL's NULL. */
 static inline struct sql_datum text(const char *value) {
     return value == NULL ? sql_datum_null(SQL_TEXT)
                          : sql_datum_text(SQL_TEXT, slice_of_string(value));

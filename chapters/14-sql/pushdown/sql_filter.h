@@ -11,7 +11,8 @@ bool sql_filter_is_repeatable(const struct sql_plan *plan);
  * is too large, needs the session's settings, or has a constant that fails. May suspend. */
 bool sql_filter_pack(const struct sql_plan *plan, struct sql_eval_context context,
                      struct budget *memory, struct buf *out);
-/* mvcc_digester.filter. */
+/* Implements mvcc_digester.filter: moves the rows that pass the program's filter to the front of
+ * `rows`, and returns their number. After an error it keeps all rows. */
 size_t sql_filter_rows(struct slice program, Cairn__KvRow **rows, size_t count, struct pace *pace);
 
 #endif

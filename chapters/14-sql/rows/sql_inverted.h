@@ -25,7 +25,7 @@ struct sql_entry_list {
     struct slice value; /* of each */
 };
 
-/* What it points to outlives the search. */
+/* Everything that the request points to must outlive the search. */
 struct sql_search_request {
     struct sql_context *context;
     struct txn *txn;

@@ -26,12 +26,14 @@ struct sql_row_entries {
 void sql_row_entries_init(struct sql_row_entries *entries, struct arena *arena,
                           const struct sql_server *server, const struct sql_table *table);
 void sql_row_entries_deinit(struct sql_row_entries *entries);
-/* For row `at` of a page (sql_walk.h), in table->indexes[index]. 54000, CANCELLED; also fails as
+/* Computes entries->list for row `at` of a page (sql_walk.h), in table->indexes[index]. Fails with
+ * 54000 if the entries exceed a size limit, with CANCELLED if the statement is cancelled, and as
  * the index's expressions do. */
 enum status sql_row_entries_make(struct sql_row_entries *entries, uint32_t index,
                                  const struct sql_batch *rows, uint32_t at,
                                  struct sql_error *error) MUST_CHECK;
-/* The same for a stored row, which is decoded into `arena`. CORRUPT. */
+/* As sql_row_entries_make, for a stored row, which is decoded into `arena`. Returns CORRUPT if the
+ * row is malformed. */
 enum status sql_row_entries_decode(struct sql_row_entries *entries, uint32_t index,
                                    struct txn_row row, struct arena *arena,
                                    struct sql_error *error) MUST_CHECK;

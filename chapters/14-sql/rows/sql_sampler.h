@@ -15,15 +15,16 @@
 
 struct mvcc_feed;
 
-/* Adds the next rows of the walk to the sample, which must be full: as many as one
- * snapshot yields in ten seconds. It suspends the coroutine, and works at the pace of the sample's
- * arena, which may renew `request`. UNSUPPORTED, without an error message: the ranges cannot
- * sample, and the walk stands at the first row that is left. */
+/* Adds the next rows of the walk to the sample, which must be full: as many rows as one snapshot
+ * yields in ten seconds. Suspends, and yields through the pace of the sample's arena, which may
+ * renew `request`. Returns UNSUPPORTED, without an error message, if the ranges cannot sample; the
+ * walk is then positioned at the first unread row. */
 enum status sql_sampler_read(struct sql_walk *walk, const struct sql_server_options *options,
                              const struct request *request, struct sql_sample *sample,
                              struct sql_error *error) MUST_CHECK;
 
-/* At a range, for its digester (mvcc_digest.h). False: the program is not a sampler's. */
+/* Runs a sampler's program at a range, for the digester (mvcc_digest.h). Returns false if the
+ * program is of another kind. */
 bool sql_sampler_digest(struct slice program, struct mvcc_feed *feed);
 
 #endif

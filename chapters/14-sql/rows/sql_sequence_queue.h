@@ -33,9 +33,9 @@ struct sql_sequence_waiter {
     struct cancel_waiter cancel;
 };
 
-/* Joins waiter->queue for waiter->id, and waits until the state is FIRST, SERVED or ALONE. It is
- * ALONE after a second, or when the request ends. CANCELLED if the coroutine is. Call
- * sql_sequence_queue_leave in every case. */
+/* Joins waiter->queue for waiter->id, and waits until the state is FIRST, SERVED or ALONE. The
+ * state becomes ALONE after a second, or when the request ends. Returns CANCELLED if the coroutine
+ * is cancelled. Call sql_sequence_queue_leave in every case. */
 enum status sql_sequence_queue_wait(struct sql_sequence_waiter *waiter, struct env *env,
                                     const struct request *request) MUST_CHECK;
 /* In each attempt of the transaction: advances `sequence` by the values of each waiter behind

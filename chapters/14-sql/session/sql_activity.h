@@ -46,19 +46,20 @@ struct sql_activity {
 void sql_activity_init(struct sql_session *session);
 void sql_activity_deinit(struct sql_session *session);
 
-/* Starts or stops the timer of transaction_timeout, wherever a transaction may have begun or
- * ended. */
+/* Starts or stops the timer of transaction_timeout. Call it wherever a transaction may have begun
+ * or ended. */
 void sql_activity_time_transaction(struct sql_session *session);
 void sql_activity_begin_statement(struct sql_session *session, struct slice text);
 void sql_activity_end_statement(struct sql_session *session, uint64_t duration_ns);
 
-/* One statement or a prefix of it, as valid UTF-8 in `arena`. CREATE and ALTER of a role end after
- * the word PASSWORD. */
+/* Returns the statement or a prefix of it, as valid UTF-8 in `arena`. CREATE and ALTER of a role
+ * are cut off after the word PASSWORD. */
 char *sql_activity_redact(struct arena *arena, struct slice statement);
 /* Appends this node's client sessions to `list`, in `arena`. */
 void sql_activity_list_local(const struct sql_server *server, bool locks, struct arena *arena,
                              Cairn__SessionList *list);
-/* False if this node has no such client session. The signal takes effect in a later step. */
+/* Signals a session of this node; returns false if there is no such client session. The signal
+ * takes effect later, from the event loop. */
 bool sql_activity_signal_local(struct sql_server *server,
                                const Cairn__SessionSignalRequest *request);
 

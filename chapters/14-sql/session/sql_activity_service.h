@@ -13,13 +13,15 @@
 
 enum { METHOD_SESSION_LIST = 0x0E10, METHOD_SESSION_SIGNAL = 0x0E11 }; /* never reused */
 
-/* `peers` outlives the sessions. Free `rpc` in the same step as `server`. */
+/* Registers both methods with `rpc`. `peers` must outlive the sessions. Free `rpc` and `server`
+ * together, without returning to the event loop in between. */
 void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struct peers *peers);
 
 /* The rest runs within a statement of `context`, and suspends. */
 
-/* The client sessions of the cluster, in `arena`. A node that does not answer in time is left out,
- * with a warning to the client if `warns`. CANCELLED, 53200. */
+/* Lists the client sessions of the cluster in `arena`, with their locks if `locks`. A node that
+ * does not answer in time is left out, with a warning to the client if `warns`. Fails with
+ * CANCELLED if the statement is cancelled, and with 53200 if the list exceeds its memory. */
 enum status sql_activity_list(struct sql_context *context, bool locks, bool warns,
                               struct arena *arena, Cairn__SessionList *out,
                               struct sql_error *error) MUST_CHECK;
@@ -27,14 +29,16 @@ enum status sql_activity_list(struct sql_context *context, bool locks, bool warn
  * are asked from feature level 4. */
 enum status sql_activity_statements(struct sql_context *context, bool clears, struct arena *arena,
                                     Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
-/* sql_table_locks_release_escalated for a session of any node. Also true without an answer. */
+/* Calls sql_table_locks_release_escalated for a session of any node. Also returns true if that node
+ * does not answer. */
 bool sql_activity_release_escalated(struct sql_context *context, uint32_t pid, uint64_t table_id);
 /* Announces a table lock to every node (sql_table_locks.h). Lists only the pids and the locks of
  * the sessions that hold one on the table. */
 enum status sql_activity_announce(struct sql_context *context, uint64_t table_id,
                                   struct arena *arena, Cairn__SessionList *out, bool *all_answered,
                                   struct sql_error *error) MUST_CHECK;
-/* 58000 if the pid's node does not answer; the signal may have arrived nevertheless. */
+/* Signals a session of any node, and sets *found if the session exists. Fails with 58000 if the
+ * pid's node does not answer; the signal may have arrived nevertheless. */
 enum status sql_activity_signal(struct sql_context *context, uint32_t pid,
                                 Cairn__SessionSignal signal, bool *found,
                                 struct sql_error *error) MUST_CHECK;

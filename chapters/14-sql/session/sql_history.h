@@ -19,10 +19,11 @@ enum status sql_history_evaluate(struct sql_context *context,
  * uncertain (cluster_time.h). */
 enum status sql_history_parse(struct sql_context *context, const char *text, struct arena *arena,
                               hlc_timestamp *out, struct sql_error *error) MUST_CHECK;
-/* Reads a date and time, by default in UTC, or an interval from `wall_ns`. Pure. 22007. */
+/* Parses a date and time, by default in UTC, or an interval relative to `wall_ns`, into Unix
+ * nanoseconds. Fails with 22007 if the text is neither. Pure. */
 enum status sql_history_parse_utc(const char *text, uint64_t wall_ns, struct arena *arena,
                                   uint64_t *out_ns, struct sql_error *error) MUST_CHECK;
-/* Draws a timestamp that is above all acknowledged commits. */
+/* Obtains a timestamp that is above all acknowledged commits. */
 enum status sql_history_now(struct sql_context *context, hlc_timestamp *out,
                             struct sql_error *error) MUST_CHECK;
 
@@ -31,7 +32,7 @@ enum status sql_history_now(struct sql_context *context, hlc_timestamp *out,
 enum status sql_history_enter(struct sql_session *session,
                               const struct sql_execution_request *request,
                               struct sql_error *error) MUST_CHECK;
-/* cluster_logical_timestamp(). */
+/* Implements cluster_logical_timestamp(): returns the transaction's read timestamp as a numeric. */
 enum status sql_history_snapshot(struct sql_context *context, struct arena *arena,
                                  struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 

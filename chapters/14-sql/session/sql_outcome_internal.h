@@ -2,7 +2,8 @@
  * sql_session.h).
  *
  * Cancellations, timeouts and the end of a session only cancel the statement's token, which a
- * commit that has been sent ignores. This module keeps what follows from hiding that commit. */
+ * commit that has been sent ignores. This module ensures that a statement which has committed, or
+ * may have, is never reported as a plain failure. */
 #ifndef CAIRN_SQL_OUTCOME_INTERNAL_H
 #define CAIRN_SQL_OUTCOME_INTERNAL_H
 

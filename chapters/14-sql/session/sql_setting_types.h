@@ -28,7 +28,8 @@ enum status sql_setting_integer(struct sql_setting_input *input, long low, long 
 enum status sql_setting_choice(struct sql_setting_input *input, const char *const *choices,
                                size_t count, struct sql_error *error) MUST_CHECK;
 
-/* Of a canonical duration in nanoseconds, or of a size in bytes. UINT64_MAX for -1. */
+/* Converts a canonical duration to nanoseconds, or a canonical size to bytes. Returns UINT64_MAX
+ * for -1. */
 uint64_t sql_setting_quantity(const char *value);
 /* Stores a canonical DateStyle or IntervalStyle in the clock. */
 void sql_setting_apply_style(const char *value, struct sql_clock *clock);

@@ -50,7 +50,8 @@ struct sql_statement_kind {
     /* The rest is optional. A statement with neither of these two returns no rows. */
     sql_describe *describe;
     const char *const *columns; /* names of text columns; ends with NULL */
-    /* For kinds whose statements differ. NULL, as a function or as its result: go by the row. */
+    /* For kinds whose statements differ. If the function or its result is NULL, `tag` and `flags`
+     * apply. */
     const char *(*tag_of)(const struct ast_statement *statement);
     const char *(*writes_as)(const struct ast_statement *statement); /* its name in 25006 */
 };
@@ -58,13 +59,14 @@ struct sql_statement_kind {
 /* Runs prepared->plan, for the kinds that are SQL_PLANNED. */
 sql_run_command sql_command_plan;
 
-/* A kind that has no row gets one that refuses it with 0A000. */
+/* Returns the statement's row. For a kind without one, returns a row that fails with 0A000. */
 const struct sql_statement_kind *sql_statement_kind(const struct ast_statement *statement);
 /* Does its kind have any of these flags? */
 bool sql_statement_is(const struct ast_statement *statement, unsigned flags);
-/* What the statement is called if it writes; otherwise NULL. */
+/* Returns the statement's name for error 25006 if the statement writes; otherwise NULL. */
 const char *sql_statement_writes_as(const struct ast_statement *statement);
-/* Applies the row's privilege rule to a statement that has been bound. 42501. May suspend. */
+/* Applies the row's privilege rule to a statement that has been bound. Fails with 42501 if a
+ * privilege is missing. May suspend. */
 enum status sql_statement_authorize(struct sql_session *session,
                                     const struct sql_prepared *prepared,
                                     struct sql_error *error) MUST_CHECK;

@@ -5,9 +5,10 @@
 #include "sql_session.h"
 #include "trace.h"
 
-/* Follows sql_statement_begin. NULL if the statement is not sampled. */
+/* Starts the span; call it after sql_statement_begin. Returns NULL if the statement is not
+ * sampled. */
 struct trace_span *sql_trace_begin(struct sql_session *session, struct slice text);
-/* `root` may be NULL. Only the SQLSTATE of an error is recorded. */
+/* Ends the span `root`, which may be NULL. Of an error, only the SQLSTATE is recorded. */
 void sql_trace_end(struct sql_session *session, struct trace_span *root, enum status status,
                    const struct sql_error *error);
 

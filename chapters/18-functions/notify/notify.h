@@ -18,7 +18,8 @@ enum { METHOD_NOTIFY_WAKE = 0x1801 }; /* never reused */
 /* For sql_server_options.plugins. LISTEN needs sql_server_options.coroutines. */
 extern const struct sql_plugin notify_plugin;
 
-/* Receives the wake-ups of other nodes. Free `rpc` in the same step as `server`. */
+/* Registers the handler for other nodes' wake-ups. Free `rpc` and `server` together, without
+ * returning to the event loop in between. */
 void notify_serve(struct sql_server *server, struct rpc_server *rpc);
 
 #endif

@@ -68,7 +68,7 @@ void listener_subscribe(struct listener *listener, const struct outbox *outbox,
 void listener_offer(struct listener *listener, const struct notification *notification);
 /* All of (after, upto] has been offered. The listener fails if that leaves a gap. */
 void listener_resolve(struct listener *listener, hlc_timestamp after, hlc_timestamp upto);
-/* The read of the current interval has failed. */
+/* Call when the read of the current interval has failed. Drops the pending notifications. */
 void listener_abandon(struct listener *listener);
 
 /* The next notification for the client, or NULL. Valid until listener_pop removes it. */

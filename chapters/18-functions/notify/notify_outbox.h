@@ -40,7 +40,8 @@ struct outbox {
     struct budget *memory;              /* may be NULL */
 };
 
-/* Copies. TOO_LARGE, and no effect, if the outbox would exceed OUTBOX_BYTES_MAX. */
+/* Appends a command, and copies its strings. Returns TOO_LARGE, and has no effect, if the outbox
+ * would exceed OUTBOX_BYTES_MAX. */
 enum status outbox_add(struct outbox *outbox, enum outbox_action action, const char *channel,
                        const char *payload) MUST_CHECK;
 /* Undoes what was added since `count` was `mark`. 0 empties the outbox and frees its memory. */

@@ -24,7 +24,7 @@ struct subscriber {
 };
 
 struct relay *relay_new(struct sql_server *server);
-/* It must have no subscribers. */
+/* The relay must have no subscribers. */
 void relay_free(struct relay *relay);
 
 /* Before a transaction with LISTEN commits: adds the subscriber, and returns the timestamp after
@@ -32,7 +32,8 @@ void relay_free(struct relay *relay);
  * timestamp. Suspends. */
 enum status relay_prepare(struct relay *relay, struct subscriber *subscriber, hlc_timestamp *since,
                           struct sql_error *error) MUST_CHECK;
-/* Its subscriptions may have changed. Removes a subscriber that has none. */
+/* Call when the subscriber's subscriptions may have changed. Resumes it after relay_prepare, and
+ * removes it if it has no subscriptions. */
 void relay_update(struct relay *relay, struct subscriber *subscriber);
 /* Suspends until the listener has resolved `timestamp`, or for a few seconds. */
 void relay_await(struct relay *relay, struct subscriber *subscriber, hlc_timestamp timestamp);

@@ -32,7 +32,7 @@ enum status notify_store_read(const struct sql_server_options *options, hlc_time
                               hlc_timestamp upto, notify_visitor *visit, void *arg,
                               struct error *error) MUST_CHECK;
 
-/* For a call that no statement waits for. */
+/* Returns a request for a background call, which no statement waits for. */
 struct request notify_background_request(struct env *env);
 
 #endif

@@ -1,7 +1,8 @@
 /* pl_frame.h - one call of a function: its variables, and the statements that it runs.
  *
- * A function runs on its caller's node, in its caller's transaction. A self-contained one can also
- * run without a session, as index expressions need. Everything here may suspend. */
+ * A function runs on its caller's node, in its caller's transaction. A self-contained function,
+ * which runs no query and calls only built-in functions, can also run without a session, as index
+ * expressions need. Everything here may suspend. */
 #ifndef CAIRN_PL_FRAME_H
 #define CAIRN_PL_FRAME_H
 
@@ -13,9 +14,9 @@ struct pl_function {
     struct pl_program program;
     struct pl_plan **plans;   /* by query; NULL: it has none, or a call is using it */
     struct budget *memory;    /* of the plans; may be NULL */
-    enum sql_effects effects; /* what pl_effects has found */
-    uint64_t effects_for;     /* the hash of NEW's shape, or 1; 0: it has not looked */
-    bool may_overload;        /* as of sql_build, when it looked */
+    enum sql_effects effects; /* the cached result of pl_effects */
+    uint64_t effects_for;     /* its key: the hash of NEW's shape, or 1; 0: nothing is cached */
+    bool may_overload;        /* sql_build.may_overload, as pl_effects found it */
 };
 
 /* The names and types of a record's fields. */
@@ -71,27 +72,30 @@ struct pl_frame {
 
 /* ---- calls: pl_execute.c --------------------------------------------------------------------- */
 
-/* The caller then fills in the slots of the arguments, which are borrowed. The frame's memory comes
- * from the budget of eval->arena. */
+/* Initializes a frame. The caller then fills in the slots of the arguments, which are borrowed. The
+ * frame's memory comes from the budget of eval->arena. */
 void pl_frame_init(struct pl_frame *frame, struct pl_function *function,
                    struct sql_context *context, const struct sql_eval_context *eval,
                    struct sql_error *error);
-/* Sets frame->result, which lives as long as the frame. An error gets a line of context. */
+/* Runs the function and sets frame->result, which lives as long as the frame. Adds a line of
+ * context to an error. */
 enum status pl_run(struct pl_frame *frame) MUST_CHECK;
 void pl_frame_deinit(struct pl_frame *frame);
 
 /* ---- variables: pl_variables.c --------------------------------------------------------------- */
 
 struct pl_shape pl_shape_of(const struct sql_result_column *fields, uint32_t count);
-/* The visible columns. */
+/* Returns the shape of the table's visible columns. */
 struct pl_shape pl_shape_of_table(struct arena *arena, const struct sql_table *table);
 static inline struct pl_value pl_typed_value(struct sql_datum datum) {
     return (struct pl_value){.is_typed = true, .typmod = -1, .datum = datum};
 }
-/* 55000 if the record is not assigned, 42703 if it has no such field. */
+/* Sets *out to the index of a record's field. Fails with 55000 if the record is not assigned, and
+ * with 42703 if it has no such field. */
 enum status pl_find_field(struct pl_frame *frame, const struct pl_variable *record,
                           const char *name, uint32_t *out) MUST_CHECK;
-/* By an assignment cast, or else through text. The result may borrow from the value. */
+/* Converts *value to `type` by an assignment cast, or else through text. The result may borrow from
+ * the original value. */
 enum status pl_convert(struct pl_frame *frame, struct sql_typed type,
                        struct sql_datum *value) MUST_CHECK;
 /* Applies the modifier and constraints of a domain, which may be 0, to a value of its base type. */
@@ -104,7 +108,7 @@ enum status pl_assign(struct pl_frame *frame, const struct pl_target *target,
                       struct sql_datum value) MUST_CHECK;
 enum status pl_assign_query(struct pl_frame *frame, const struct pl_target *target,
                             const struct pl_query *query) MUST_CHECK;
-/* To the statement's targets. `row` NULL: all NULLs. */
+/* Assigns a row to the statement's targets. If `row` is NULL, assigns NULL to each. */
 enum status pl_assign_row(struct pl_frame *frame, const struct pl_statement *statement,
                           struct pl_shape shape, const struct sql_datum *row) MUST_CHECK;
 void pl_set_found(struct pl_frame *frame, bool found);
@@ -122,12 +126,13 @@ enum status pl_evaluate_with_domain(struct pl_frame *frame, const struct pl_quer
 /* As pl_evaluate, but a row yields its text. */
 enum status pl_evaluate_or_print(struct pl_frame *frame, const struct pl_query *query,
                                  struct sql_datum *out) MUST_CHECK;
-/* Where a row is expected. The result may also be a scalar, and may borrow from a variable. */
+/* Evaluates an expression where a row is expected. The result may also be a scalar, and may borrow
+ * from a variable. */
 enum status pl_evaluate_row(struct pl_frame *frame, const struct pl_query *query,
                             struct pl_value *out) MUST_CHECK;
 enum status pl_evaluate_as(struct pl_frame *frame, const struct pl_query *query, enum sql_type type,
                            struct sql_datum *out) MUST_CHECK;
-/* NULL counts as false. */
+/* Evaluates a condition. NULL counts as false. */
 enum status pl_test(struct pl_frame *frame, const struct pl_query *query, bool *out) MUST_CHECK;
 /* If the expression is a record variable, or COALESCE of some: its value. Otherwise NULL. */
 const struct pl_value *pl_record_of(const struct pl_frame *frame, const struct pl_query *query);
@@ -141,8 +146,8 @@ enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct
 /* Gives the variables their types, for binding. One without a declared type becomes an unassigned
  * record, which does not bind. False after an error. */
 bool pl_declare_all(struct pl_frame *frame);
-/* What the function requires of its caller's statement, given the types of the frame's arguments.
- * Overwrites the other variables and the error. */
+/* Determines how a statement that calls the function must be executed (enum sql_effects), given the
+ * types of the frame's arguments. Overwrites the other variables and the error. */
 enum sql_effects pl_effects(struct pl_frame *frame);
 /* routine_may_be_overloaded, for all expressions of a self-contained function. */
 bool pl_may_call_overload(struct pl_frame *frame);

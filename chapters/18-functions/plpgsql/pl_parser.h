@@ -21,22 +21,25 @@ struct pl_parser {
     ((array) = parser_grow(&(pl)->sql, (array), (count), sizeof(*(array))),                        \
      (array)[(count)++] = (__VA_ARGS__))
 
-/* Is the current token one of these words or symbols, each of which stands between blanks? */
+/* `tokens` lists words or symbols, each between blanks: " loop while ". If the current token is one
+ * of them, pl_at returns true, and pl_accept also consumes it. pl_expect consumes it or sets a
+ * syntax error. */
 bool pl_at(struct pl_parser *pl, const char *tokens);
 bool pl_accept(struct pl_parser *pl, const char *tokens);
 void pl_expect(struct pl_parser *pl, const char *tokens);
-/* 0A000 if it is; `what` ends with "is" or "are". */
+/* Fails with 0A000 if the current token is one of `tokens`. `what` names the unsupported feature,
+ * and ends with "is" or "are". */
 void pl_refuse_at(struct pl_parser *pl, const char *tokens, const char *what);
-/* Of the current token. */
+/* Returns the line number of the current token. */
 int pl_line(struct pl_parser *pl);
-/* A string constant. */
+/* Consumes a string constant and returns its value. */
 const char *pl_string(struct pl_parser *pl);
 
 /* Skips to one of the tokens outside parentheses, or to a semicolon, and returns what it passed. */
 const char *pl_read_until(struct pl_parser *pl, const char *tokens);
 /* Parses one SQL statement. NULL after a failure. */
 const struct pl_query *pl_query_of(struct pl_parser *pl, const char *text);
-/* The same for the expression that pl_read_until passes. */
+/* Skips an expression as pl_read_until does, and parses it. Returns NULL after a failure. */
 const struct pl_query *pl_expression(struct pl_parser *pl, const char *tokens);
 
 /* Brings a variable into scope. */
@@ -56,7 +59,7 @@ pl_parse_rest pl_parse_raise, pl_parse_assert, pl_parse_diagnostics, pl_parse_re
 pl_parse_rest pl_parse_assignment, pl_parse_sql, pl_parse_call;
 /* USING x, y; each ends at one of the tokens. */
 void pl_parse_using(struct pl_parser *pl, struct pl_statement *statement, const char *tokens);
-/* After SQLSTATE, or at the name of a condition. */
+/* Parses an error condition, either SQLSTATE 'code' or a name, and returns its SQLSTATE. */
 const char *pl_parse_condition(struct pl_parser *pl);
 
 #endif

@@ -5,8 +5,8 @@
  * lives in the arena that it was parsed into.
  *
  *  1. A body is parsed whole, including its SQL, or refused whole.
- *  2. What PL/pgSQL has and Cairn has not is refused by name, with 0A000.
- *  3. Statements nest at most PL_DEPTH_MAX deep, so whoever walks a program may recurse. */
+ *  2. A feature of PL/pgSQL that Cairn lacks is refused with 0A000 and a message that names it.
+ *  3. Statements nest at most PL_DEPTH_MAX deep, so code that walks a program may recurse. */
 #ifndef CAIRN_PL_PROGRAM_H
 #define CAIRN_PL_PROGRAM_H
 
@@ -144,8 +144,9 @@ struct pl_program {
     bool has_result_variable; /* the body uses $0 */
 };
 
-/* Parses routine->body; the program borrows `routine`. One with ID 0 is a DO block if it returns
- * void, and otherwise a trigger's condition. 42601, 0A000, 54001, 53200 and others. */
+/* Parses routine->body; the program borrows `routine`. A routine with ID 0 is a DO block if it
+ * returns void, and otherwise a trigger's condition. Errors include 42601 for bad syntax, 0A000 for
+ * an unsupported feature, 54001 for too deep nesting, and 53200 if memory runs out. */
 enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
                      const RoutineDescriptor *routine, struct pl_program *out,
                      struct sql_error *error) MUST_CHECK;

@@ -59,9 +59,10 @@ struct routine_notices {
 /* Holds a copy of the notice. If `limit` are held already, all of them are sent, and so are this
  * one and the statement's later ones. */
 void routine_notices_add(struct routine_notices *notices, const struct routine_notice *notice);
-/* The statement is run again. Nothing has been sent. */
+/* Call before the statement is run again. Drops the held notices; none may have been sent. */
 void routine_notices_retry(struct routine_notices *notices);
-/* The statement has ended, well or not. Afterwards `notices` serves the next one. */
+/* Call when the statement has succeeded or failed. Sends the held notices, and resets `notices` for
+ * the next statement. */
 void routine_notices_finish(struct routine_notices *notices);
 
 #endif

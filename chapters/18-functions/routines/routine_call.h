@@ -10,13 +10,13 @@
 
 enum { ROUTINE_DEPTH_MAX = 32 };
 
-/* A parsed function. The cache knows it by its whole definition, so an entry is never stale. */
+/* A parsed function. The cache's key is the whole definition, so an entry is never stale. */
 struct routine_entry {
     struct pl_function function;
     struct arena arena;
     struct slice packed;
     unsigned references;   /* calls, and the cache */
-    uint32_t allowed_role; /* had EXECUTE on it at that sql_context.epoch */
+    uint32_t allowed_role; /* this role had EXECUTE when sql_context.epoch was allowed_epoch */
     uint64_t allowed_epoch;
     UT_hash_handle hh;
 };
@@ -40,8 +40,8 @@ enum status routine_parse(struct arena *arena, const struct sql_context *context
                           const RoutineDescriptor *routine, struct pl_program *out,
                           struct sql_error *error) MUST_CHECK;
 
-/* 0A000 if a setting of the session asks for a body to be read in another way than pl_parse
- * does. */
+/* Fails with 0A000 if the session has a setting that pl_parse does not honor, such as a
+ * plpgsql.variable_conflict other than "error". */
 enum status routine_check_settings(const struct sql_context *context, const char *body,
                                    struct sql_error *error) MUST_CHECK;
 /* Finds or parses the function; release it afterwards. May suspend. */
@@ -51,7 +51,8 @@ void routine_release(struct routine_entry *entry); /* NULL is fine */
 /* A frame whose arguments are NULLs, in which to bind the function without running it. */
 void routine_open_frame(struct pl_frame *frame, struct routine_entry *entry,
                         struct sql_context *context, struct arena *arena, struct sql_error *error);
-/* pl_run, as the function's definition asks. 54001 beyond ROUTINE_DEPTH_MAX. */
+/* Calls pl_run with the role and settings that the function's definition asks for. Fails with 54001
+ * if calls nest deeper than ROUTINE_DEPTH_MAX. */
 enum status routine_run(struct pl_frame *frame) MUST_CHECK;
 /* Calls a scalar function, without checking EXECUTE or STRICT. The caller sets out->type. */
 enum status routine_call_entry(struct sql_context *context, struct routine_entry *entry,
@@ -61,8 +62,9 @@ enum status routine_call_entry(struct sql_context *context, struct routine_entry
 enum status routine_run_block(struct sql_context *context, const char *body, struct arena *arena,
                               struct sql_error *error) MUST_CHECK;
 
-/* aggregate_fold.c. `entry` is that of a bound call, and `values` an array, or NULL if the group
- * is empty. Results live in eval->arena. */
+/* Computes a user-defined aggregate over one group (aggregate_fold.c). `entry` is that of a bound
+ * call. `values` is an array of the group's inputs, or SQL's NULL if the group is empty. Results
+ * live in eval->arena. */
 enum status aggregate_fold(struct sql_context *context, const struct routine_entry *entry,
                            const struct sql_eval_context *eval, const struct sql_datum *values,
                            struct sql_datum *out, struct sql_error *error) MUST_CHECK;
@@ -70,7 +72,8 @@ void aggregate_clear_cache(struct routine_session *session); /* NULL is fine */
 enum status aggregate_initial_state(const struct sql_eval_context *eval,
                                     const AggregateDescriptor *aggregate, struct sql_datum *out,
                                     struct sql_error *error) MUST_CHECK;
-/* 42501 unless the aggregate's owner has EXECUTE on its functions. The caller need not. */
+/* Fails with 42501 unless the aggregate's owner has EXECUTE on its functions. The calling role does
+ * not need that privilege. */
 enum status aggregate_check_owner(struct sql_context *context, const RoutineDescriptor *routine,
                                   struct sql_error *error) MUST_CHECK;
 

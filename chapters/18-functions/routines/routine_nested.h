@@ -11,8 +11,8 @@
 /* What the statement returns. The caller sets the first three members. */
 struct routine_rows {
     struct arena *arena; /* of the results; its budget is the statement's */
-    uint64_t keep;       /* so many rows are copied, at most */
-    uint64_t limit;      /* a query stops after so many; 0: at its end */
+    uint64_t keep;       /* the maximum number of rows to copy to `values` */
+    uint64_t limit;      /* a query stops after this many rows; 0: no limit */
     bool prints_records; /* a column that is a row may be kept as its text; otherwise 0A000 */
     bool returns_rows;
     const struct sql_result_column *columns;

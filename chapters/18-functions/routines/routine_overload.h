@@ -1,4 +1,5 @@
-/* routine_overload.h - lists the stored functions of a name, and decides whose a call may use. */
+/* routine_overload.h - lists the stored functions of a name, and decides which owners' functions a
+ * call may use. */
 #ifndef CAIRN_ROUTINE_OVERLOAD_H
 #define CAIRN_ROUTINE_OVERLOAD_H
 

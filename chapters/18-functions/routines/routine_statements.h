@@ -60,7 +60,7 @@ struct ast_trigger_switch {
     const char *enabled; /* as in TriggerDescriptor */
 };
 
-/* The same for triggers. */
+/* CREATE, ALTER, DROP and COMMENT ON a trigger. Texts are NULL unless written. */
 struct ast_trigger {
     const char *name;
     struct ast_relation table, function;
@@ -75,7 +75,7 @@ struct ast_trigger {
 
 /* The plug-in's `parse`. */
 bool routine_parse_statement(struct parser *parser, struct ast_statement *statement);
-/* "f(integer)" or "f". */
+/* Parses a signature such as "f(integer)" or "f". */
 enum status routine_parse_signature(struct arena *arena, struct slice text,
                                     enum ast_routine_class class, struct ast_signature *out,
                                     struct sql_error *error) MUST_CHECK;
@@ -84,8 +84,8 @@ extern const struct sql_statement_kind routine_do, routine_create, routine_alter
     routine_call, routine_comment, trigger_create, trigger_rename, trigger_drop, trigger_comment,
     trigger_switch;
 
-/* routine_procedure.c: the expression of a CALL, or NULL for another statement; and the procedure
- * of a CALL that has been bound. */
+/* In routine_procedure.c. routine_call_of returns the expression of a CALL, or NULL for another
+ * statement. routine_called_by returns the procedure of a CALL that has been bound. */
 const struct ast_expr *routine_call_of(const struct ast_statement *statement);
 const RoutineDescriptor *routine_called_by(const struct sql_prepared *call);
 
@@ -93,7 +93,8 @@ const RoutineDescriptor *routine_called_by(const struct sql_prepared *call);
 #define ROUTINE_REFUSE(ddl, ...)                                                                   \
     sql_error_set((ddl)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, __VA_ARGS__)
 
-/* For the files that run them. Protobuf messages have no const texts. */
+/* Copies `text`, or "" for NULL, to the statement's arena: protobuf messages take no const
+ * strings. */
 static inline char *routine_text(struct ddl *ddl, const char *text) {
     return arena_strdup(ddl->arena, text ? text : "");
 }
@@ -107,10 +108,12 @@ bool routine_same_inputs(const RoutineDescriptor *a, const RoutineDescriptor *b)
 /* Fails if the callers of `old` could not use `routine`, which has the same inputs. */
 enum status routine_check_replacement(struct ddl *ddl, const RoutineDescriptor *old,
                                       const RoutineDescriptor *routine) MUST_CHECK;
-/* The routine's descriptor. 42725, 42809, 42883; with `may_lack`, NOT_FOUND and no error. */
+/* Finds the routine's descriptor. Fails with 42725 if the name is ambiguous, 42809 if the routine
+ * is not of the signature's class, and 42883 if there is none. With `may_lack`, a missing routine
+ * returns NOT_FOUND and sets no error. */
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) MUST_CHECK;
-/* The same for 'f'::regproc and 'f(integer)'::regprocedure, with NOT_FOUND and no error. */
+/* As routine_find with `may_lack`, for 'f'::regproc and 'f(integer)'::regprocedure. */
 enum status routine_find_written(struct sql_context *context, struct arena *arena,
                                  const struct ast_signature *signature,
                                  const struct sql_table **out, struct sql_error *error) MUST_CHECK;

@@ -47,7 +47,8 @@ struct gin_postings {
 };
 
 /* Moves to the first row that is not below `target`, and never back. An empty target is below all
- * rows. It must not point into the list's own tree. After a failure the list is of no more use. */
+ * rows. `target` must not point into the list's own tree. After a failure the list must not be
+ * used. */
 enum status gin_seek(struct gin_postings *list, struct slice target,
                      struct sql_error *error) MUST_CHECK;
 

@@ -5,7 +5,8 @@
  * order of their rows, and two rows never share a key. A term longer than GIN_TERM_BYTES is cut,
  * and gets a hash of the whole. A NULL has no terms. All of this is stored, and must not change.
  *
- * Results are in the arena. Functions that return a status may suspend at its pace. */
+ * Results are in the arena. Functions that return a status may yield, through the arena's pace
+ * (budget.h). */
 #ifndef CAIRN_GIN_TERMS_H
 #define CAIRN_GIN_TERMS_H
 
@@ -21,11 +22,11 @@ struct gin_terms {
     uint32_t count;
 };
 
-/* Borrows the term, unless it is cut. */
+/* Appends a term. Borrows its bytes, unless it is longer than GIN_TERM_BYTES and gets truncated. */
 void gin_terms_add(struct gin_terms *terms, struct slice term);
-/* Leaves each term once, in ascending order. */
+/* Sorts the terms in ascending order and removes duplicates. */
 enum status gin_terms_sort(struct gin_terms *terms, struct sql_error *error) MUST_CHECK;
-/* Adds those that an index of this class has for the value, which is not NULL. */
+/* Adds the terms that an index of this class has for `value`, which must not be NULL. */
 enum status gin_terms_of_value(struct gin_terms *terms, enum sql_gin_class class,
                                const struct sql_datum *value, struct sql_error *error) MUST_CHECK;
 

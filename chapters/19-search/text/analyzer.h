@@ -1,7 +1,8 @@
 /* analyzer.h - turns the tokens of a text into lexemes, by a configuration.
  *
  * `simple` puts each searchable token in lower case. `english` also drops stop words and reduces
- * the other words to their stems. Everything here may suspend, at the pace of the arena. */
+ * the other words to their stems. Everything here may yield, through the arena's pace
+ * (budget.h). */
 #ifndef CAIRN_ANALYZER_H
 #define CAIRN_ANALYZER_H
 
@@ -22,8 +23,9 @@ void analyzer_close(struct analyzer *analyzer);
 
 /* Goes on with another text. The position is not reset. */
 void analyzer_start(struct analyzer *analyzer, struct slice text);
-/* `lexeme` is valid until the next call. It is empty for a stop word, and for a token that is not
- * searchable or is too long. False at the end, or when the pace is stopped. */
+/* Returns the next token and its lexeme, which is valid until the next call. The lexeme is empty
+ * for a stop word, and for a token that is not searchable or is too long. Returns false at the end,
+ * or if the statement is cancelled (the arena's pace has stopped). */
 bool analyzer_next(struct analyzer *analyzer, struct text_token *token, struct slice *lexeme);
 /* The same for a text that is taken as one word. */
 struct slice analyzer_lexeme(struct analyzer *analyzer, struct slice text);

@@ -1,7 +1,8 @@
 /* matcher.h - evaluates a tsquery on a document, or on a window of one.
  *
- * Everything lives in the arena given, and may suspend at its pace. When the pace is stopped or the
- * budget is spent, results are arbitrary: call sql_arena_check before using them. */
+ * Results live in `arena`. The functions may yield, through the arena's pace (budget.h). If the
+ * statement is cancelled or runs out of memory, results are arbitrary: call sql_arena_check before
+ * using them. */
 #ifndef CAIRN_MATCHER_H
 #define CAIRN_MATCHER_H
 
@@ -14,12 +15,12 @@ struct lexemes {
 };
 
 struct lexemes lexemes_open(struct arena *arena, struct slice vector);
-/* Those that a leaf of a query stands for, whatever their weights. */
+/* Returns the lexemes that a leaf of a query matches, whatever their weights. */
 struct lexemes lexemes_find(struct lexemes all, const struct sql_tsquery_node *leaf);
 bool leaf_matches(const struct sql_tsquery_node *leaf, struct slice lexeme);
 bool leaf_admits_weight(const struct sql_tsquery_node *leaf, uint32_t weight);
 
-/* vector @@ query */
+/* Implements the operator `vector @@ query`. */
 bool text_matches(struct arena *arena, struct slice vector, struct slice query);
 
 /* ---- covers ---------------------------------------------------------------------------------- */

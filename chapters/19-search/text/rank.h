@@ -25,10 +25,11 @@ struct rank_request {
     uint32_t normalization;
 };
 
-/* By how often the query's lexemes occur, or for AND and phrases by how near each other. */
+/* Implements ts_rank: ranks by how often the query's lexemes occur, or for AND and phrases by how
+ * close together they are. */
 float rank_by_frequency(struct arena *arena, const struct rank_request *request);
-/* By the shortest passages that match: Clarke, Cormack and Tudhope, "Relevance ranking for one to
- * three term queries", 2000. */
+/* Implements ts_rank_cd: ranks by the shortest passages that match (Clarke, Cormack and Tudhope,
+ * "Relevance ranking for one to three term queries", 2000). */
 float rank_by_covers(struct arena *arena, const struct rank_request *request);
 
 #endif

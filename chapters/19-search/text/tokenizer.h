@@ -35,7 +35,8 @@ struct tokenizer {
     bool in_script;
 };
 
-/* False at the end of the text, or when the pace is stopped. May suspend. */
+/* Reads the next token. Returns false at the end of the text, or if the statement is cancelled
+ * (`pace` has stopped). May suspend. */
 bool tokenizer_next(struct tokenizer *tokenizer, struct text_token *out);
 
 #endif

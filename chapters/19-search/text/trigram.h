@@ -21,19 +21,19 @@ struct trigrams {
  * sql_arena_check. */
 enum status trigrams_of_text(struct arena *arena, struct slice text, struct trigrams *out,
                              struct sql_error *error) MUST_CHECK;
-/* Likewise: those that every text has which matches this pattern of LIKE or ILIKE, with a backslash
- * as its escape character. There may be none. */
+/* As trigrams_of_text, but returns the trigrams that every match of a LIKE or ILIKE pattern must
+ * contain. There may be none. The escape character is a backslash. */
 enum status trigrams_of_pattern(struct arena *arena, struct slice pattern, struct trigrams *out,
                                 struct sql_error *error) MUST_CHECK;
-/* Its three characters in UTF-8, in `arena`. */
+/* Returns the trigram's three characters in UTF-8, in `arena`. */
 struct slice trigram_text(struct arena *arena, uint64_t trigram);
 
 /* The fraction of the trigrams in either set that both have; 0 if there are none. */
 float trigram_similarity(struct trigrams a, struct trigrams b);
 
 #define TRIGRAM_SETTING "pg_trgm.similarity_threshold"
-/* The session's value of it. `a % b` holds if the similarity is at least this, so at 0 it holds for
- * all texts. */
+/* Returns the session's value of TRIGRAM_SETTING. `a % b` holds if the similarity is at least this
+ * threshold, so at 0 it holds for all texts. */
 enum status trigram_threshold(struct sql_eval_context *context, double *out,
                               struct sql_error *error) MUST_CHECK;
 
