@@ -69,9 +69,9 @@ struct slice parser_text_from(const struct parser *parser, size_t begin);
 
 /* ---- failing -------------------------------------------------------------------------------- */
 
-/* 42601 'syntax error at or near "x"', at the current token. */
+/* Fails with 42601 'syntax error at or near "x"', at the current token. */
 void parser_syntax_error(struct parser *parser);
-/* 0A000 "WHAT is not supported". */
+/* Fails with 0A000 "WHAT is not supported". */
 void parser_refuse(struct parser *parser, int position, const char *what);
 /* Calls parser_refuse if the current token is `keyword`. */
 void parser_refuse_if(struct parser *parser, enum sql_keyword keyword, const char *what);

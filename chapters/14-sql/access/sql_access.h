@@ -73,7 +73,7 @@ enum status sql_access_find_definer(struct sql_context *context, const RoutineDe
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
                                        struct sql_error *error) MUST_CHECK;
 
-/* 0A000 for a temporary object of another session, whatever the role. Never suspends. */
+/* Fails with 0A000 for a temporary object of another session, whatever the role. Never suspends. */
 enum status sql_access_check_session(const struct sql_context *context,
                                      const struct sql_table *table,
                                      struct sql_error *error) MUST_CHECK;

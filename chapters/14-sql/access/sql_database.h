@@ -28,7 +28,7 @@ enum status sql_database_prepare_write(struct sql_context *context, bool is_ddl,
  * connected finds the session's database. Fails with 3D000 if there is no such database. */
 enum status sql_database_find(const struct sql_context *context, const char *name,
                               const DatabaseDescriptor **out, struct sql_error *error) MUST_CHECK;
-/* 0A000 unless the first part of a three-part name is the current database. */
+/* Fails with 0A000 unless the first part of a three-part name is the current database. */
 enum status sql_database_check_qualifier(const struct sql_context *context, const char *name,
                                          struct sql_error *error) MUST_CHECK;
 /* Returns the database's name as this session sees it. A session in database 0 sees the name that

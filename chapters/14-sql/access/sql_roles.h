@@ -45,7 +45,7 @@ enum status sql_roles_check_setting(const struct sql_context *context, const cha
 void sql_roles_settings_changed(struct sql_context *context, const char *authorization,
                                 const char *role);
 
-/* 42501 if only superusers may change the setting, and the session is not one. */
+/* Fails with 42501 if only superusers may change the setting, and the session is not one. */
 enum status sql_settings_check_privilege(const struct sql_context *context, const char *name,
                                          struct sql_error *error) MUST_CHECK;
 /* Is `name` the setting "role" or "session_authorization"? */

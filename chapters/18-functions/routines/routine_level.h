@@ -8,9 +8,9 @@
 #include "sql_context.h"
 #include "sql_dependencies.h"
 
-/* 0A000 if the body, or that of a function which it calls, needs a level that the cluster lacks.
- * Dynamic SQL and queries that use a `record` or another untyped variable
- * are not checked. All three may suspend. */
+/* Fails with 0A000 if the body, or that of a function which it calls, needs a level that the
+ * cluster lacks. Dynamic SQL and queries that use a `record` or another untyped variable are not
+ * checked. All three may suspend. */
 enum status routine_check_call_level(const struct sql_build *build,
                                      const RoutineDescriptor *routine,
                                      struct sql_error *error) MUST_CHECK;

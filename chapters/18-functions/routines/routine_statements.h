@@ -98,7 +98,7 @@ const RoutineDescriptor *routine_called_by(const struct sql_prepared *call);
 static inline char *routine_text(struct ddl *ddl, const char *text) {
     return arena_strdup(ddl->arena, text ? text : "");
 }
-/* 42501 unless the session has the rights of the object's owner. */
+/* Fails with 42501 unless the session has the rights of the object's owner. */
 enum status routine_require_owner(struct ddl *ddl, const struct sql_table *object) MUST_CHECK;
 
 /* routine_signature.c: sets and checks the parameters and the result that CREATE declares. */
