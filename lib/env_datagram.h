@@ -29,7 +29,8 @@ struct datagram_options {
     void *arg;
 };
 
-/* IN_USE: the port is taken. IO. UNSUPPORTED: this env has no datagrams. */
+/* Opens a socket. IN_USE: the port is taken. IO: the system refused for another reason.
+ * UNSUPPORTED: this env has no datagrams. */
 enum status env_datagram_open(struct env *env, const struct datagram_options *options,
                               struct datagram_socket **out, struct error *error) MUST_CHECK;
 /* No callback follows. NULL is fine. */
@@ -39,7 +40,8 @@ void datagram_close(struct datagram_socket *socket);
  * then on: the host of a connected socket is unknown, or reports that nobody listens there. */
 enum status datagram_receive(struct datagram_socket *socket, void *out, size_t capacity,
                              size_t *len, struct datagram_address *from) MUST_CHECK;
-/* Of a connected socket, from the first on_ready on. All zero if the host is unknown. */
+/* The remote address of a connected socket, valid from the first on_ready on. All zero if the host
+ * is unknown. */
 struct datagram_address datagram_peer(const struct datagram_socket *socket);
 /* Sends at once and never blocks. A connected socket ignores `to`. */
 void datagram_send(struct datagram_socket *socket, const struct datagram_address *to,

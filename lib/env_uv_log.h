@@ -18,7 +18,8 @@
 void env_uv_log_start(void);
 /* Dropped lines are added to `counter` from now on. NULL: to none. */
 void env_uv_log_count_drops(struct counter *counter);
-/* Invariant 3, for a caller of _exit. Async-signal-safe. Does nothing if it was not started. */
+/* Waits up to 3 s for the buffer to drain (invariant 3); call it before _exit. Async-signal-safe.
+ * Does nothing without env_uv_log_start. */
 void env_uv_log_finish(void);
 
 #endif

@@ -29,7 +29,7 @@ void env_uv_watchdog_pin(const char *dir, const char *name);
 void env_uv_watchdog_limit_hang(uint64_t limit_ns);
 /* Call this when env_run has returned. The main thread may then wait for other threads. */
 void env_uv_watchdog_leave_loop(void);
-/* Before env_uv_free. */
+/* Stops the watchdog. Call it before env_uv_free. */
 void env_uv_watchdog_stop(void);
 
 #endif

@@ -28,7 +28,7 @@ struct loop_task {
 /* At most one for an env. `cpu_ns` returns the processor time of the calling thread. */
 struct loop_monitor *loop_monitor_new(struct env *env, struct metrics *metrics,
                                       uint64_t (*cpu_ns)(void));
-/* Before the env and the metrics are freed. NULL is fine. */
+/* Call it before the env and the metrics are freed. Accepts NULL. */
 void loop_monitor_free(struct loop_monitor *monitor);
 
 /* Charges the time from now on to this task, and begins an iteration if none has begun. Returns the
@@ -37,7 +37,7 @@ struct loop_task loop_task_begin(struct env *env, const char *name, uint64_t id)
 /* Goes back to the task that loop_task_begin returned. */
 void loop_task_end(struct env *env, struct loop_task outer);
 
-/* For run_queue.c: work is about to run, after waiting so long for a later turn. */
+/* For run_queue.c: records that work is about to run after waiting `waited_ns` in the queue. */
 void loop_note_wait(struct env *env, uint64_t waited_ns);
 /* For implementations of env: the loop is about to wait for input. */
 void loop_iteration_end(struct env *env);

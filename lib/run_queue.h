@@ -32,7 +32,7 @@ struct run_item {
     void (*callback)(void *arg);
     void *arg;
     struct run_account *account; /* must outlive the callback; NULL: always in the first level */
-    /* The queue's: */
+    /* Private to the queue: */
     struct env_task task;
     struct run_level *waits_in; /* NULL: it does not wait */
     uint64_t since_ns;
@@ -41,7 +41,7 @@ struct run_item {
 
 /* Runs the callback once, in this turn or a later one. No-op if the item is posted already. */
 void run_queue_post(struct run_item *item);
-/* Takes it back. No-op if it is not posted. */
+/* Cancels a posted item. No-op if the item is not posted. */
 void run_queue_unpost(struct run_item *item);
 /* Whether any work waits for a later turn. */
 bool run_queue_has_backlog(const struct env *env);
@@ -54,8 +54,8 @@ void run_queue_charge(struct env *env, uint64_t duration_ns);
 /* Begins a new request, which moves to later levels as it uses time. A coroutine that never calls
  * this stays in the first level. One that is joined uses the account of its joiner. */
 void co_begin_request(void);
-/* For work that others wait for, such as a commit. Returns the previous value. Outside a coroutine
- * it does nothing. */
+/* Keeps the running request in the first level, for work that others wait for, such as a commit.
+ * Returns the previous value. Does nothing outside a coroutine. */
 bool co_set_urgent(bool is_urgent);
 
 /* ---- for env_impl.h -------------------------------------------------------------------------- */

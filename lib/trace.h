@@ -42,7 +42,7 @@ struct trace_span {
     struct trace_attribute attributes[TRACE_ATTRIBUTES_MAX];
     size_t attribute_count;
     uint64_t calls;          /* of a root */
-    struct trace_span *next; /* the tracer's, then the exporter's */
+    struct trace_span *next; /* links the span in the tracer's lists, and later in the exporter's */
 };
 
 /* Embedded in its exporter. Zero what is not set. */
@@ -66,8 +66,8 @@ struct tracer *tracer_of(const struct env *env);
 
 /* NULL unless the request is sampled. `forced` overrides the sample rate. */
 struct trace_span *trace_begin_root(struct env *env, const char *name, bool forced);
-/* A call made for a root that is open on this node. Replaces *context with the one to send, which
- * is 0 if the result is NULL. */
+/* Begins the span of an outgoing call, for a root span that is open on this node. Replaces *context
+ * with the context to send, which is 0 if the result is NULL. */
 struct trace_span *trace_begin_call(struct env *env, uint64_t *context, const char *name);
 /* The receiving side of a call, on any node. */
 struct trace_span *trace_begin_server(struct env *env, uint64_t context, const char *name);

@@ -26,7 +26,8 @@ void chaos_bank_free(struct chaos_bank *bank);
 /* Creates the tables, running the loop meanwhile. The clients then work whenever the loop runs.
  * Returns the statuses of sql_client.h, or INVALID for a SQL error. */
 enum status chaos_bank_start(struct chaos_bank *bank, struct error *error) MUST_CHECK;
-/* When the last transfer that this node acknowledged was sent; 0: there is none. */
+/* When the last transfer that this node acknowledged had been sent; 0 if it has acknowledged
+ * none. */
 uint64_t chaos_bank_progress_ns(const struct chaos_bank *bank, unsigned node);
 /* Stops the clients and compares the tables with the recorded outcomes. Statuses as above. */
 enum status chaos_bank_verify(struct chaos_bank *bank, struct chaos_report *out,

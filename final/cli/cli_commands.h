@@ -35,13 +35,14 @@ struct cli_command {
     const char *summary;   /* its line in the list of commands */
     const char *details;   /* lines that its own help adds; may be empty */
     enum cli_scope scope;
-    const char *flags; /* the names of those that it takes, each between blanks */
+    const char *flags; /* the names of the flags that the command takes, each between blanks */
     struct {
         const char *name, *help;
-    } own_flags[5];      /* further ones, with the meaning that they have here */
-    const char *refuses; /* flags of other commands for which a warning is not enough */
+    } own_flags[5]; /* further flags, with help that is specific to this command */
+    /* Flags of other commands that are an error here, and not just a warning. */
+    const char *refuses;
     const char *instead; /* what to use instead of a refused flag; or NULL */
-    bool starts_nodes;   /* it passes flags on to them */
+    bool starts_nodes;   /* the command passes flags on to the nodes that it starts */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */
     struct cli_handler run;
     const char *example; /* what follows its name in a typical use */

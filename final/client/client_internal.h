@@ -83,7 +83,8 @@ struct grpc_client_call *client_socket_start(struct client_socket *link,
 bool client_socket_step(struct client_socket *link, uint64_t deadline_ns);
 /* Closes the connection unless the server answers a PING in time. */
 void client_socket_probe(struct client_socket *link, uint64_t deadline_ns);
-/* Ends its calls with GRPC_UNAVAILABLE. Sends nothing, so another process can keep using it. */
+/* Closes the socket and ends its calls with GRPC_UNAVAILABLE. Sends nothing, so that after a fork
+ * the other process can keep using the connection. */
 void client_socket_close(struct client_socket *link);
 
 /* ---- client_pool.c -------------------------------------------------------------------------- */
@@ -120,7 +121,8 @@ void client_prefix_range(struct cairn_bytes prefix, struct arena *arena, Protobu
 
 /* ---- client_cache.c ------------------------------------------------------------------------- */
 
-/* NULL if absent or expired. Valid until the cache changes. */
+/* Returns the cached pair, or NULL if it is absent or has expired. Valid until the cache
+ * changes. */
 const Mvccpb__KeyValue *client_cache_find(struct client_cache *cache, struct slice key,
                                           uint64_t now_ns);
 /* Stores a copy. Its age counts from requested_ns, the start of the request that produced it. */

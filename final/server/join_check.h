@@ -8,7 +8,7 @@
 
 struct join_check;
 
-/* Free it before the node stops. */
+/* Starts the check. Free the check before the node stops. */
 struct join_check *join_check_new(const struct cairn_node *node);
 void join_check_free(struct join_check *check);
 

@@ -10,15 +10,17 @@
 enum { UNREAD_BYTES_MAX = 64 * 1024 }; /* no more input is read ahead */
 
 struct terminal_watch {
-    struct buf *unread; /* receives the other input; it is the watcher's until that is stopped */
+    /* Receives all other input; the caller must not touch it until the watcher stops. */
+    struct buf *unread;
     uint8_t ctrl_c;
     bool (*is_quit)(const char *line);
 };
 
-/* Watches while the command `line` runs; NULL stands for the end of the input. Where the watcher
- * cannot read on, it makes Ctrl-C a signal again: after the last line, or if `unread` is full. */
+/* Starts the thread while the command `line` runs; a NULL `line` stands for the end of the input.
+ * When the thread can read no further (after the last line, or if `unread` is full), Ctrl-C becomes
+ * a signal again. */
 void terminal_watcher_start(const struct terminal_watch *watch, const struct buf *line);
-/* Whether Ctrl-C was pressed since the start. False if the watcher was not started. */
+/* Stops the thread. Returns whether Ctrl-C was pressed; false if the thread was not started. */
 bool terminal_watcher_stop(void);
 
 #endif

@@ -23,8 +23,9 @@ struct slice engine_ingest_find_run_of(struct slice writes, size_t keys_min, siz
 /* The same with ENGINE_INGEST_KEYS_MIN keys of any size. */
 struct slice engine_ingest_find_run(struct slice writes);
 
-/* On the loop. False if the engine cannot ingest now. Otherwise it must stay open and get no write
- * until engine_ingest_end. A combining engine ensures the latter by returning BUSY. */
+/* Begins an ingestion; call it on the event loop. Returns false if the engine cannot ingest now.
+ * Otherwise the engine must stay open and get no write until engine_ingest_end. A combining engine
+ * enforces that by returning BUSY for writes. */
 bool engine_ingest_begin(struct engine *engine) MUST_CHECK;
 void engine_ingest_end(struct engine *engine);
 

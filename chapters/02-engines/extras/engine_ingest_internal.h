@@ -20,7 +20,8 @@ struct ingest_report {
     uint64_t sync_ns;              /* for syncing and adding the table, not for building it */
 };
 
-/* On the loop, after engine_ingest_begin has returned false, or after engine_ingest_end. */
+/* Call it on the event loop, after engine_ingest_begin has returned false, or after
+ * engine_ingest_end. */
 struct ingest_report engine_ingest_report(const struct engine *engine);
 
 #endif

@@ -5,7 +5,7 @@
 /* A file in the store's directory. The next open removes it, and drops the log from the first
  * damaged record on. */
 #define ROCKSDB_TRUNCATE_FILE "TRUNCATE_LOG"
-/* A format that takes the directory. */
+/* A printf format; its argument is the store's directory. */
 #define ROCKSDB_TRUNCATE_ADVICE                                                                    \
     "if a log record is damaged, give up the writes from there on with: touch "                    \
     "%s/" ROCKSDB_TRUNCATE_FILE

@@ -19,7 +19,7 @@
 
 enum { COUNTER_ATTEMPTS = 8, COUNTER_NAME_BYTES_MAX = 100 };
 
-/* It has one request in progress at a time. */
+/* A client has at most one request in progress. */
 struct counter_client {
     struct env *env;
     struct rpc_client *connection;

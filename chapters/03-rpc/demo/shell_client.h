@@ -13,11 +13,11 @@ struct shell_client {
     struct metrics *metrics;
     struct co_pool *coroutines;
     struct retry_policy policy;
-    struct rpc_pool *pool; /* of all servers */
+    struct rpc_pool *pool; /* connections to all servers */
     struct rpc_caller *caller;
     unsigned count;
     char addresses[RPC_POOL_ADDRESSES_MAX][RPC_ADDRESS_MAX];
-    struct rpc_pool *direct[RPC_POOL_ADDRESSES_MAX]; /* of one server each */
+    struct rpc_pool *direct[RPC_POOL_ADDRESSES_MAX]; /* a pool for each single server */
     unsigned only_node; /* if not 0, calls go to this node and to no other */
 };
 
@@ -44,7 +44,7 @@ enum status shell_call(uint32_t method, const ProtobufCMessage *message, enum rp
 struct slice shell_pack(const ProtobufCMessage *message);
 const void *shell_unpack(const ProtobufCMessageDescriptor *type, struct slice bytes,
                          struct error *error);
-/* A layer's find_leader: the server that answers a get through shell_call. */
+/* For shell_layer.find_leader: returns the server that answers a get sent with shell_call. */
 unsigned shell_client_find_leader(void);
 
 #endif

@@ -6,7 +6,7 @@
 
 extern const struct prompt_command cluster_commands[];
 
-/* A layer's find_leader and after_line. */
+/* For shell_layer.find_leader and shell_layer.after_line. */
 unsigned cluster_find_leader(void);
 void cluster_after_line(enum status status);
 

@@ -15,12 +15,15 @@
     FENCE_REPLACED_PREFIX "Keep this directory: it may hold newer writes than the new cluster. "   \
                           "The runbook tells how to read them"
 
-/* `reason` is one line. Durable on return. IO, NO_SPACE. */
+/* Writes the FENCED file, which is durable on return. `reason` is one line. IO or NO_SPACE: the
+ * file could not be written. */
 enum status directory_fence_set(struct env *env, const char *dir, const char *reason,
                                 struct error *error) MUST_CHECK;
-/* Durable on return. NOT_FOUND, IO. */
+/* Durably removes the FENCED file. NOT_FOUND: the directory is not fenced. IO: the removal
+ * failed. */
 enum status directory_fence_clear(struct env *env, const char *dir, struct error *error) MUST_CHECK;
-/* OK if there is no fence; OUTDATED with the reason, and CAUSE_REPLACED for that one; IO. */
+/* Returns OK if the directory is not fenced. OUTDATED: it is fenced, and the message gives the
+ * reason; the cause is CAUSE_REPLACED for FENCE_REPLACED_PREFIX. IO: the fence cannot be read. */
 enum status directory_fence_check(struct env *env, const char *dir, struct error *error) MUST_CHECK;
 
 #endif

@@ -10,14 +10,15 @@
 struct replica;
 struct replica_set;
 
-/* Lets other nodes lead what this one leads, before it stops. `done` comes once, at the end of a
- * later turn: when all heirs stand for election, or have kept us waiting for an election timeout.
- * Called once. */
+/* Transfers all of this node's leaderships, before a shutdown. `done` is called once, at the end of
+ * a later turn, when every transfer's target has started its election or has failed to within an
+ * election timeout. Call this at most once. */
 void replica_set_hand_over(struct replica_set *set, void (*done)(void *arg), void *arg);
 
-/* Lets `heir` lead the group, which this node leads. OK: it is on its way, if nothing comes in
- * between. UNAVAILABLE: the heir is no voter, is silent, or is so far behind that everybody would
- * wait for it. NOT_LEADER; BUSY: the group is being handed over already. */
+/* Starts to transfer the group's leadership to node `heir`. OK: the transfer has begun, but may
+ * still fail. UNAVAILABLE: that node is not a voter, is not responding, or is so far behind that
+ * writes would stall while it catches up. NOT_LEADER: this node does not lead the group. BUSY:
+ * another transfer is in progress. */
 enum status replica_hand_over(struct replica *replica, uint64_t heir) MUST_CHECK;
 
 /* What a node's storage allows. In any state but the first, the node asks others to lead its groups
@@ -38,11 +39,13 @@ const char *storage_state_name(enum storage_state state);
 
 /* ---- for the replica set --------------------------------------------------------------------- */
 
-/* End of TURN_RAFT. */
+/* Call it at the end of TURN_RAFT. Runs the `done` of replica_set_hand_over if no transfer is
+ * left. */
 void replica_note_handed_over(struct replica_set *set);
-/* The storage is undamaged, responsive, and has room for what a leader takes in. */
+/* Whether the storage is undamaged, responsive, and has room for a leader's writes. */
 bool replica_set_can_lead(const struct replica_set *set);
-/* At least every second: a node that cannot lead asks others to lead what it leads. */
+/* Starts to transfer this node's leaderships unless its storage state is STORAGE_OK. Call it at
+ * least once a second. */
 void replica_set_give_way(struct replica_set *set);
 
 #endif

@@ -24,7 +24,7 @@ struct apply_ingestion {
     bool is_enabled;
     struct counter *ingested_bytes, *fallbacks[INGEST_FALLBACK_COUNT];
     size_t ordinary_end; /* the batch has nothing more to ingest below this offset */
-    struct buf run;      /* the worker's copy; empty unless it is at work */
+    struct buf run;      /* the worker's copy of the run; empty unless a worker is ingesting */
     struct env_work work;
     uint64_t excess_ns, paused_until_ns; /* see pause_if_slow */
     enum ingest_fallback pause_reason;
@@ -33,7 +33,8 @@ struct apply_ingestion {
     struct error error;
 };
 
-/* Takes effect from feature level 6. The lanes must be idle when the set is freed. */
+/* Turns ingestion on, which takes effect from feature level 6. No worker may be running when the
+ * set is freed. */
 void replica_ingest_enable(struct replica_set *set);
 
 /* `rest` is the unwritten part of the turn's batch. BUSY: a worker is ingesting its beginning, and

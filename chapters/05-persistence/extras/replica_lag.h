@@ -18,7 +18,7 @@ struct replica;
 struct replica_set;
 
 struct apply_lag {
-    unsigned checks;       /* that have found a marked entry still unapplied */
+    unsigned checks;       /* consecutive checks that found the same entries still unapplied */
     unsigned checks_to_go; /* until the node no longer counts as lagging */
     bool refuses;          /* the backlog is at its limit */
     uint64_t slice_end_ns; /* of this turn's applying; 0: it has not begun */
@@ -28,16 +28,17 @@ struct apply_lag {
 
 void replica_lag_init(struct replica_set *set);
 void replica_lag_deinit(struct replica_set *set);
-/* Once a second. */
+/* Measures the backlog of unapplied entries. Call it once a second. */
 void replica_lag_check(struct replica_set *set);
-/* A committed entry has waited five seconds to be applied, now or in the last ten. */
+/* Whether a committed entry has waited five seconds to be applied, now or in the last ten
+ * seconds. */
 bool replica_set_lags(const struct replica_set *set);
-/* One has waited for a second, which may turn out to be such a lag. */
+/* Whether a committed entry has waited a second to be applied, which may be the start of a lag. */
 bool replica_set_may_lag(const struct replica_set *set);
-/* True: the message is dropped, because the backlog must not grow. */
+/* Whether the caller must drop this message, because its entries would add to a full backlog. */
 bool replica_lag_refuses(const struct replica *replica, const struct raft_message *message);
-/* Whether entries are due, and this turn has time left to apply them. If it has none, another turn
- * follows at once. */
+/* Whether committed entries wait to be applied and this turn has time left for that. If the time is
+ * used up, schedules another turn at once. */
 bool replica_lag_may_apply(struct replica_set *set);
 
 #endif

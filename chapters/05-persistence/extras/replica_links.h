@@ -26,34 +26,39 @@ struct replica;
 struct replica_set;
 struct watched_node;
 
-/* A part of a frame has arrived from that node. */
+/* Records that part of a frame has arrived from that node. */
 void replica_set_hear_partial_frame(struct replica_set *set, uint64_t node_id);
 /* Whether the link to that node has been cut for most of a second. False if they share no group. */
 bool replica_set_link_is_cut(const struct replica_set *set, uint64_t node_id);
-/* All such nodes, in `arena`. Returns their number. */
+/* Sets *out to the IDs of all nodes whose link is cut, in `arena`. Returns their number. */
 size_t replica_set_list_cut_links(const struct replica_set *set, struct arena *arena,
                                   uint64_t **out);
 
 /* ---- for the replica set --------------------------------------------------------------------- */
 
+/* The state of the link to one peer. */
 struct link_watch {
-    uint64_t heard_ns;   /* its last heartbeat or echo */
+    uint64_t heard_ns;   /* when the peer's last heartbeat or echo arrived */
     bool has_partial;    /* a part of a frame has arrived since our last heartbeat */
     uint64_t slow_ns;    /* until when the link counts as slow, in either direction; 0: never */
-    bool is_deaf;        /* it says that it misses our heartbeats */
-    uint64_t asks_about; /* a node to which its own link is down; 0: none */
-    uint64_t asked_ns;   /* when we last asked the others about it */
-    uint64_t first_witness_ns, last_witness_ns; /* that reached it while we did not; 0: none */
+    bool is_deaf;        /* the peer reports that our heartbeats do not arrive */
+    uint64_t asks_about; /* a third node that the peer cannot reach; 0: none */
+    uint64_t asked_ns;   /* when we last asked the other nodes about this peer */
+    /* When a third node first and last reported reaching the peer while we could not; 0: never. */
+    uint64_t first_witness_ns, last_witness_ns;
 };
 
-/* The node about which this round of heartbeats asks; 0: none. */
+/* Chooses an unreachable peer, about which this round of heartbeats asks the other nodes. Returns
+ * its ID, or 0 if all peers are reachable. */
 uint64_t replica_links_choose_question(struct replica_set *set);
-/* Adds the link's state to a heartbeat for `node`. True: its own heartbeat is only delayed. */
+/* Adds the link's state and `question` to an outgoing heartbeat for `node`. Returns true if the
+ * link is slow, so that the overdue heartbeat from `node` must not count as missed. */
 bool replica_links_report(struct replica_set *set, struct watched_node *node, uint64_t question,
                           struct raft_message *heartbeat);
+/* Updates the link's state from a heartbeat, or an append with entries, that `node` has sent. */
 void replica_links_hear(struct replica_set *set, struct watched_node *node,
                         const struct raft_message *heartbeat);
-/* Before a tick: the group does not count a slow link as silence. */
+/* Call it before a tick. Calls raft_excuse_silence for every peer whose link is slow. */
 void replica_links_excuse(struct replica *replica);
 /* Whether this is a pre-vote against a leader whose link is only slow. */
 bool replica_links_ignores(const struct replica *replica, const struct raft_message *message);

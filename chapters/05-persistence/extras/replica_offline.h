@@ -21,8 +21,9 @@ struct replica_end {
 };
 
 /* Visits the snapshot that awaits installation, if any, and then all entries that are not applied.
- * Of `node` only env, log, engine and snapshot_dir are read. The log need not know the group.
- * CORRUPT: a file is damaged, or the engine is older than the start of the log; IO. */
+ * Reads only the fields env, log, engine and snapshot_dir of `node`. The log need not know the
+ * group. CORRUPT: a file is damaged, or the engine is older than the start of the log. IO: a file
+ * cannot be read. */
 enum status replica_replay_offline(const struct replica_set_options *node, uint64_t group,
                                    const struct replica_visitor *visitor, struct replica_end *end,
                                    struct error *error) MUST_CHECK;

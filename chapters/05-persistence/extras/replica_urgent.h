@@ -12,12 +12,13 @@
 
 enum urgency {
     URGENCY_EXPECTED, /* a request is likely to come */
-    URGENCY_WAITING   /* one is waiting */
+    URGENCY_WAITING   /* a request is waiting */
 };
 
-/* Makes the group urgent for a few election timeouts, if it lacks a leader. Returns whether it is
- * urgent and lacks one. Only so many groups become urgent in a heartbeat interval, so call again
- * while the request waits. Cheap, and without effect, as long as the leader's node is heard. */
+/* Makes the group urgent for a few election timeouts, if it has no leader. Returns whether the
+ * group is now urgent and leaderless. The number of groups that become urgent in one heartbeat
+ * interval is limited, so call again while the request waits. Cheap, and without effect, while
+ * heartbeats arrive from the leader's node. */
 bool replica_urge(struct replica *replica, enum urgency urgency);
 bool replica_is_urgent(const struct replica *replica);
 

@@ -28,7 +28,7 @@
 
 struct rollback_guard;
 
-/* Never reused. */
+/* RPC method numbers; never reused. */
 enum {
     METHOD_RAFT_STAMPED = 0x0504, /* one way: a RaftStamp, then as METHOD_RAFT_MESSAGE */
     METHOD_LOG_MARK = 0x0505      /* nothing -> LogMark */
@@ -40,10 +40,12 @@ enum {
 enum status rollback_guard_open(struct rpc_context *rpc, struct log_store *log,
                                 const char *data_dir, struct rollback_guard **out,
                                 struct error *error) MUST_CHECK;
-/* After the peers and the server, before the log. No work may be under way. NULL is fine. */
+/* Call it after freeing the peers and the RPC server, and before closing the log. No background
+ * work may be in progress. Accepts NULL. */
 void rollback_guard_close(struct rollback_guard *guard);
 
-/* The node is in a cluster: stamped Raft messages that reach `server` are passed to `peers`. */
+/* Call it once the node is in a cluster. From then on, stamped Raft messages that reach `server`
+ * are passed to `peers`. */
 void rollback_guard_attach(struct rollback_guard *guard, struct peers *peers,
                            struct rpc_server *server);
 /* Wraps peers_transport_ops. Its argument is an attached guard. */
@@ -53,8 +55,9 @@ void rollback_guard_forget(struct rollback_guard *guard, uint64_t node_id);
 
 /* Offline: whether the control file is damaged, or proves that `log` has lost synced records. */
 bool rollback_guard_suspects(struct env *env, struct log_store *log, const char *data_dir);
-/* Offline, on a directory that has never been started: its node will stop every member of that
- * cluster that contacts it. IO, NO_SPACE. */
+/* For offline tools, on a directory that has never been started. Records that it replaces cluster
+ * `cluster_id`, so that its node stops every member of that cluster that contacts it. IO or
+ * NO_SPACE: the control file could not be written. */
 enum status rollback_guard_lock_out(struct env *env, const char *data_dir, uint64_t cluster_id,
                                     struct error *error) MUST_CHECK;
 

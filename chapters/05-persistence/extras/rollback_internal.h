@@ -7,7 +7,7 @@
 #include "log_history.h"
 #include "rollback_guard.h"
 
-/* More than a cluster has at a time, and few enough for the control file. */
+/* Above the number of nodes in any cluster, and small enough for the control file. */
 enum { GUARD_PEERS_MAX = 512 };
 
 struct guarded_peer {
@@ -45,7 +45,8 @@ struct rollback_guard {
 
 /* rollback_guard.c */
 struct guarded_peer *guard_find_peer(const struct rollback_guard *guard, uint64_t node_id);
-/* Keeps the mark if it is the peer's latest. False if its incarnation has been superseded. */
+/* Stores the mark if it is the peer's latest. Returns false if the mark's incarnation has been
+ * superseded. */
 bool guard_note_mark(struct rollback_guard *guard, const struct rpc_identity *peer,
                      const Cairn__LogMark *mark);
 

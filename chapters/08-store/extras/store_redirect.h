@@ -7,7 +7,8 @@
 
 struct store;
 
-/* If another node leads the range, answers those callers NOT_LEADER, inside this call. */
+/* If another node now leads the range, answers NOT_LEADER to the callers of commands that are being
+ * evaluated on a worker thread. Their callbacks run inside this call. */
 void store_redirect_lane_callers(struct store *store);
 
 #endif

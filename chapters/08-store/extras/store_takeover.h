@@ -8,8 +8,8 @@
 
 #include "store.h"
 
-/* For `restore`, once it holds a transaction. True if this call continues an earlier one; *last is
- * then the transaction that was last passed to store_hold. */
+/* For `restore`, once it has called store_hold. Returns true if this call of `restore` continues an
+ * earlier one, and then sets *last to the transaction that was last passed to store_hold. */
 bool store_takeover_continues(const struct store *store, struct txn_id *last);
 
 #endif

@@ -7,25 +7,30 @@
 
 /* True if the store leads and has nothing in flight, so that these latches match the engine. */
 bool store_held_is_settled(const struct store *store);
-/* NULL: the transaction keeps no latches here. Valid until the loop's next event. */
+/* Returns the transaction's latches, or NULL if it holds none here. Valid until the loop's next
+ * event. */
 const struct latch_guard *store_held_guard(const struct store *store, struct txn_id txn);
-/* Records a heartbeat of the transaction, if it keeps latches here. */
+/* Records a heartbeat of the transaction, if it holds latches here. */
 void store_held_touch(struct store *store, struct txn_id txn);
-/* The time since its last heartbeat, or since it took its latches. 0 if it keeps none, or while its
- * decision is being replicated. */
+/* The time since the transaction's last heartbeat, or since it took its latches. 0 if it holds no
+ * latches, or while its decision is being replicated. */
 uint64_t store_held_idle_ns(const struct store *store, struct txn_id txn);
-/* After store_hold: the latches keep a memo, as with evaluation_hold, and take over its arena. */
+/* Call it after store_hold. Attaches `memo` to the transaction's latches, as evaluation_hold does,
+ * and takes ownership of `arena`, which holds the memo. */
 void store_held_set_memo(struct store *store, struct txn_id txn, const void *memo,
                          struct arena arena);
 
-/* What the undecided transactions in all stores of a node use. The stores only count. */
+/* The resources of the undecided transactions in all stores of a node. The stores update these
+ * counts, but enforce no limit. */
 struct store_held_usage {
     uint64_t size_bytes; /* of latches and memos */
     size_t decisions;    /* commands under way that have called evaluation_count_decision */
 };
-/* Before the store leads. `usage` outlives it. */
+/* Makes the store keep its counts in `usage`, which must outlive the store. Call it before the
+ * store leads. */
 void store_held_count_in(struct store *store, struct store_held_usage *usage);
-/* declare, in a store that counts: the command is one of `decisions` until it is answered. */
+/* Counts the command in usage->decisions until it is answered. Call it from a command's `declare`,
+ * and only after store_held_count_in. */
 void evaluation_count_decision(struct evaluation *evaluation);
 
 #endif

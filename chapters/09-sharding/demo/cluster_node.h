@@ -51,7 +51,7 @@ struct cluster_node {
 enum status cluster_node_start(struct cluster_node *node, const struct range_contents *contents,
                                struct error *error) MUST_CHECK;
 
-/* For a range_machine's `open`. */
+/* Returns the options for a range's store; for use in a range_machine's `open`. */
 struct store_options cluster_node_store_options(const struct cluster_node *node,
                                                 const struct range_descriptor *range);
 
@@ -60,7 +60,8 @@ struct store_options cluster_node_store_options(const struct cluster_node *node,
 enum status cluster_node_open(const struct node_assembly *assembly,
                               const struct group_node_parts *parts, struct ticket_clock *timestamps,
                               struct cluster_node **out, struct error *error) MUST_CHECK;
-/* Stop it before the RPC server and the replicas end, and free it afterwards. Both accept NULL. */
+/* Call cluster_node_stop before the RPC server and the replicas are freed, and cluster_node_free
+ * afterwards. Both accept NULL. */
 void cluster_node_stop(struct cluster_node *node);
 void cluster_node_free(struct cluster_node *node);
 

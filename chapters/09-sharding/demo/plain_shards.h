@@ -88,7 +88,7 @@ void shard_put_descriptor(struct write_batch *batch, const struct range_descript
 /* Creates the Raft group if it is new, and sets shard->replica. */
 enum status shard_open_replica(struct shard *shard, struct error *error) MUST_CHECK;
 
-/* These need a replica. */
+/* The functions below require shard->replica to be set. */
 
 /* The shard's descriptor, with the newest members in its log as the replicas. */
 struct range_descriptor shard_describe(const struct shard *shard);

@@ -9,16 +9,17 @@
 
 #include "range_census.h"
 
-/* What a group has if one node is left out. */
+/* A group's margin of voters, with one node assumed to be down. */
 struct group_margin {
     long spare;          /* voters that count, less the quorum; negative: it has no quorum */
     uint64_t weak_voter; /* the node of some voter that does not count; 0: all do */
 };
 
-/* `without` 0: no node is left out. */
+/* Computes the margin as if node `without` were down; 0 leaves no node out. */
 struct group_margin census_group_margin(const struct census *census,
                                         const struct census_range *group, uint64_t without);
-/* The groups of a census are its ranges and then the clock's. NULL: `i` is beyond them. */
+/* Returns group `i` of the census: first the ranges, then the clock's group. NULL if `i` is past
+ * the end. */
 const struct census_range *census_group_at(const struct census *census, size_t i);
 /* Whether some keys, or the clock, are only on nodes that have not answered. */
 bool census_misses_groups(const struct census *census);

@@ -22,7 +22,7 @@
 /* Numbers of the methods of the node's RPC server; never reused. */
 enum { METHOD_LEVEL_STATUS = 0x0940, METHOD_LEVEL_PREPARE = 0x0941, METHOD_LEVEL_COMMIT = 0x0942 };
 
-/* Embedded in its owner; outlives the server. */
+/* Embedded in its owner, which sets all fields. Must outlive the RPC server. */
 struct level_service {
     struct rpc_context *rpc;
     struct log_store *log;

@@ -25,7 +25,7 @@ struct node_bootstrap;
  * until the node is in a cluster. Two nodes that request the same id end with env_fatal. */
 struct node_bootstrap *node_bootstrap_start(const struct node_join_options *options,
                                             struct rpc_server *server);
-/* After the server, or in the same step. NULL is fine. */
+/* Call it after freeing the RPC server, or in the same step of the event loop. Accepts NULL. */
 void node_bootstrap_free(struct node_bootstrap *bootstrap);
 
 #endif

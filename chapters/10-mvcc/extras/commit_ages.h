@@ -14,7 +14,7 @@
 
 struct feature_gate;
 
-/* An age is known to within one part in so many. */
+/* Ages are recorded with a resolution of the retention period divided by this number. */
 enum { COMMIT_AGE_PERIODS = 30 };
 
 struct commit_note {
@@ -38,7 +38,8 @@ struct commit_ages {
     struct commit_notes for_retention, for_short_retention;
 };
 
-/* A range has applied this timestamp by now. `retention_ns` is the same in every call. */
+/* Records that a range has applied the timestamp `applied` by now. `retention_ns` must be the same
+ * in every call. */
 void commit_ages_note(struct commit_ages *ages, struct env *env, hlc_timestamp applied,
                       uint64_t retention_ns);
 /* The newest timestamp that was noted at least `age_ns` ago, which is the retention or

@@ -33,9 +33,10 @@ struct empty_span {
 struct empty_spans;
 
 struct empty_spans *empty_spans_new(struct metrics *metrics);
-/* After all views are closed. NULL is fine. */
+/* Call it after all views are closed. Accepts NULL. */
 void empty_spans_free(struct empty_spans *cache);
-/* Call it for everything that the store's watcher reports. */
+/* Removes the written keys from the cached spans. Call it for every write that the store's watcher
+ * reports. */
 void empty_spans_note_write(struct empty_spans *cache, const struct write_op *op);
 
 /* The cache as one page of a scan sees it, and what that page adds to it. */
@@ -53,8 +54,8 @@ struct empty_view {
 
 /* Opens a view in the evaluation's arena. Close it before the evaluation returns. */
 struct empty_view *empty_view_open(struct empty_spans *cache, const struct evaluation *evaluation);
-/* The same for a lane, in the turn in which its snapshot is taken. Close it when the lane is
- * done. */
+/* Like empty_view_open, for a scan on a worker thread. Call it in the turn in which the scan's
+ * snapshot is taken, and close the view when the worker has finished. */
 struct empty_view *empty_view_copy(struct empty_spans *cache, const struct evaluation *evaluation,
                                    const struct mvcc_scan_options *scan);
 /* Caches what was recorded, except for keys that were written since the view was opened. */

@@ -27,11 +27,12 @@ struct hot_rows;
 struct hot_rows *hot_rows_new(struct metrics *metrics);
 /* NULL is fine. */
 void hot_rows_free(struct hot_rows *cache);
-/* Call it for everything that the store's watcher reports. */
+/* Brings the cache up to date with a write. Call it for every write that the store's watcher
+ * reports. */
 void hot_rows_note_write(struct hot_rows *cache, const struct write_op *op);
 
-/* Caches the page that a scan without gaps has just read. The scan must have passed no version that
- * was too new for it, and the store must not be applying. */
+/* Caches the page that a scan without gaps has just read. The scan must have skipped no version
+ * newer than its timestamp, and the store must not be in the middle of applying a batch. */
 void hot_rows_add(struct hot_rows *cache, const struct mvcc_scan_options *scan,
                   const Cairn__KvScanReply *page);
 /* Calls hot_rows_add if the scan, which visited `keys` keys, passed many old versions and the page

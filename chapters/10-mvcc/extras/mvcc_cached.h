@@ -15,11 +15,13 @@
 
 struct mvcc_store;
 
-/* The shelf that a read of `span` should try. Call it once for each read: it may record a run. */
+/* Returns the part of the row cache (the shelf) in which a read of `span` should look. Call it once
+ * for each read, because it samples the reads and may cache the rows that follow. */
 const struct row_shelf *mvcc_cached_prepare(const struct evaluation *evaluation,
                                             struct mvcc_store *mvcc, struct span span);
 
-/* As mvcc_points_read. False also for an absent key, whose deletion has a timestamp to report. */
+/* Like mvcc_points_read, from the cache. Also returns false for an absent key, because the cache
+ * lacks the timestamp of its deletion. */
 bool mvcc_cached_get(const struct row_shelf *shelf, struct slice key, hlc_timestamp timestamp,
                      struct mvcc_version *out);
 /* One page of a forward scan with explicit limits and no program, at the command's ticket, if all

@@ -20,7 +20,8 @@
 
 enum { MVCC_MAX_GAPS = 1024 };
 
-/* INVALID if invariant 1 does not hold or the scan also has a program. TOO_LARGE. */
+/* Validates a request's gaps. INVALID: invariant 1 does not hold, or the scan also has a program.
+ * TOO_LARGE: there are more than MVCC_MAX_GAPS gaps, or a boundary is too long for a key. */
 enum status mvcc_gaps_check(const Cairn__KvScan *scan, struct error *error) MUST_CHECK;
 /* Is the key in a gap? Then *resume is the boundary at which the scan leaves that gap. */
 bool mvcc_gaps_contain(const Cairn__KvScan *scan, struct slice key, struct slice *resume);

@@ -31,7 +31,7 @@ struct skip_scan {
  * neither skips nor records. */
 void skip_scan_init(struct skip_scan *scan, const struct store_reader *reader,
                     const struct mvcc_scan_options *options, struct empty_view *view);
-/* Before the view is closed. Fine on a zeroed scan. */
+/* Call it before the view is closed. Accepts a zero-filled scan. */
 void skip_scan_deinit(struct skip_scan *scan);
 /* As mvcc_scan_step and mvcc_scan_seek. */
 bool skip_scan_step(struct skip_scan *scan);

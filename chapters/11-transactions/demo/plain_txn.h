@@ -38,8 +38,8 @@ enum status plain_txn_delete(struct plain_txn *txn, struct slice key) MUST_CHECK
 enum status plain_txn_get(struct plain_txn *txn, struct slice key, struct buf *value,
                           struct error *error) MUST_CHECK;
 
-/* CONFLICT: validation failed, and nothing was written. Whatever the status, the caller's next call
- * is plain_txn_end. */
+/* Validates the reads and commits the writes. CONFLICT: validation failed, and nothing was written.
+ * Whatever the status, the caller's next call is plain_txn_end. */
 enum status plain_txn_commit(struct plain_txn *txn, struct error *error) MUST_CHECK;
 
 #endif

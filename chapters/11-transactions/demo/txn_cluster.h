@@ -20,7 +20,7 @@ struct txn_cluster_node {
 enum status txn_cluster_start(struct txn_cluster_node *node, struct error *error) MUST_CHECK;
 void txn_cluster_stop(struct txn_cluster_node *node);
 
-/* The same with the remote prompt of txn_cluster_prompt.h. */
+/* An assembly of this node and the remote prompt of txn_cluster_prompt.h. */
 extern const struct node_assembly txn_assembly;
 
 #endif

@@ -30,9 +30,11 @@ bool line_writes_key(const char *line);     /* put, delete, cas or add */
 
 /* These concern the transaction that `begin` has opened in the current session. */
 bool shell_txn_is_open(void);
-/* Ends it unless it is plain, has used keys or has failed. True if none is open afterwards. */
+/* Ends the transaction, unless it has read or written keys or has failed. Returns true if no
+ * transaction is open afterwards. */
 bool shell_txn_drop_if_unused(void);
-/* Makes its commit roll back and report `why`, which is copied. Does nothing if none is open. */
+/* Makes the transaction's commit roll back and report `why`, which is copied. Does nothing if no
+ * transaction is open. */
 void shell_txn_fail(const char *why);
 /* A layer's on_error: calls shell_txn_fail if the line may have been meant as a write. */
 void shell_txn_on_error(const char *line, const struct error *error);

@@ -17,7 +17,9 @@ bool leader_batch_next(const Cairn__TxnCommit *part, size_t *position, Cairn__Tx
 /* Declares one latch for the batch. False, and no latch, if the batch is small or other commands
  * are writing between its keys: they would all have to wait for it. */
 bool leader_batch_latch(struct evaluation *evaluation, const Cairn__TxnCommit *batch);
-/* *absent: no key that must be absent exists; false means unknown. WOULD_BLOCK, IO, CORRUPT. */
+/* Sets *absent if it can show, with at most one seek, that none of the batch's must_be_absent keys
+ * exists. If *absent is false, the caller checks each key. WOULD_BLOCK: the read must be repeated
+ * on a worker thread. IO or CORRUPT: the engine cannot be read. */
 enum status leader_batch_is_absent(struct evaluation *evaluation, const Cairn__TxnCommit *batch,
                                    bool *absent, struct error *error) MUST_CHECK;
 

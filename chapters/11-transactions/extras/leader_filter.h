@@ -9,8 +9,9 @@
 Cairn__KvScanReply leader_rows_to_lock(struct evaluation *evaluation,
                                        const Cairn__TxnLockOptions *options,
                                        Cairn__KvScanReply page);
-/* After the reads were validated, with their result in *changed. Sets it if a row has a version in
- * (after, upto], and may pass a predicate's filter as of either timestamp. May be WOULD_BLOCK. */
+/* Call it after validating the reads, with their result in *changed. Sets *changed if a row has a
+ * version in (after, upto] and may pass a predicate's filter at either timestamp. WOULD_BLOCK: the
+ * check must continue on a worker thread. */
 enum status leader_filters_changed(struct evaluation *evaluation,
                                    Cairn__TxnPredicate *const *predicates, size_t count,
                                    hlc_timestamp after, hlc_timestamp upto, bool *changed,

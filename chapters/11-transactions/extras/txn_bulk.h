@@ -13,17 +13,19 @@ void txn_use_batches(struct txn *txn, uint32_t prefix_bytes);
  * timestamp, which it must have. Neither suspends. */
 void txn_guard_span(struct txn *txn, struct slice start, struct slice end);
 void txn_guard_key(struct txn *txn, struct slice key);
-/* A key that the transaction inserts and then deletes normally gets no version. After this call it
- * gets a tombstone, for those who watch the key. Never suspends. */
+/* A key that the transaction inserts and then deletes normally gets no version. After this call
+ * such a key gets a tombstone, so that transactions that validate the key see a change. Never
+ * suspends. */
 void txn_write_all_tombstones(struct txn *txn);
 
-/* *empty: the scan would return no row. Its limit is ignored. */
+/* Sets *empty to whether the scan would return no row. The scan's limit is ignored. */
 enum status txn_scan_is_empty(struct txn *txn, struct txn_scan scan, bool *empty,
                               struct error *error) MUST_CHECK;
 
 /* Sends MVCC_CLEAR for the part of [start, end) that lies in the range of `start`, and advances
- * `start` past it. It takes effect at once, whether or not the transaction commits; mvcc_clear.h
- * has the preconditions. *keys: how many had a value. */
+ * `start` past that part. The deletion takes effect at once, whether or not the transaction
+ * commits; mvcc_clear.h has the preconditions. *keys is the number of deleted keys that had a
+ * value. */
 enum status txn_clear_next(struct txn *txn, struct buf *start, struct slice end,
                            hlc_timestamp unused_since, uint64_t *keys,
                            struct error *error) MUST_CHECK;

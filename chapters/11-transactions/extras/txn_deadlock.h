@@ -12,12 +12,13 @@ void txn_set_lock_alarm(struct txn *txn, struct env_timer *alarm, uint64_t limit
 
 /* A locking read that has not been answered yet. */
 struct txn_wait {
-    struct slice key; /* by which its range was found */
-    unsigned looks;   /* how often the search for deadlocks has seen it */
+    struct slice key; /* the key by which the read was routed to its range */
+    unsigned looks;   /* how many rounds of deadlock detection have seen this wait */
     bool is_victim;
 };
 
-/* kv_await for a command that may queue for row locks. DEADLOCK: it was part of a cycle. */
+/* Like kv_await, for a command that may wait for row locks. DEADLOCK: the transaction was chosen as
+ * the victim of a deadlock. */
 enum status txn_await_locks(struct txn *txn, const struct kv_call *call,
                             struct error *error) MUST_CHECK;
 /* The callback of manager->deadlock_search. */

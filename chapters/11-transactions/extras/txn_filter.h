@@ -27,13 +27,15 @@ enum {
 bool txn_may_filter(const struct txn *txn);
 /* Copies a program for mvcc_digester.filter, and returns the flags for the scans that use it. */
 unsigned txn_add_filter(struct txn *txn, struct slice program);
-/* Empty if the flags name no filter, or a dropped one. */
+/* Returns the program of the filter that the flags name; empty if they name none, or a dropped
+ * one. */
 struct slice txn_filter_program(const struct txn *txn, unsigned flags);
-/* The filter's scans are validated by their whole spans after all. */
+/* Drops the filter that the flags name. Its scans are then validated by their whole spans. */
 void txn_drop_filter(struct txn *txn, unsigned flags);
-/* Before a scan. Of the transactions that change rows by a filter and then scan the same
- * span, only one could commit. So they queue for a lock, and then move their snapshots. This only
- * avoids conflicts; validation does not rely on it. Suspends, and fails like a locking read. */
+/* Call it before a scan. If several transactions change rows by a filter and then scan the same
+ * span, only one of them can commit. This function makes them queue for a lock, and then advance
+ * their snapshots. That only avoids conflicts; validation does not rely on it. Suspends, and fails
+ * like a locking read. */
 enum status txn_queue_rescan(struct txn *txn, unsigned flags, struct span scan,
                              struct error *error) MUST_CHECK;
 
@@ -41,13 +43,17 @@ enum status txn_queue_rescan(struct txn *txn, unsigned flags, struct span scan,
 
 struct txn_parts;
 
-/* Records a page. False: the caller must add it to the read set. */
+/* Adds the page's span to the filter that the flags name. Returns false if there is no such filter
+ * or it is full; the caller must then add the span to the read set. */
 bool txn_keep_filtered(struct txn *txn, unsigned flags, struct span page);
+/* Whether a filtered scan has read any span that overlaps the keys with this prefix. */
 bool txn_filters_meet(const struct txn *txn, struct slice prefix);
+/* Adds a predicate for each span of each filter to the commit's parts. */
 void txn_split_filters(const struct txn *txn, struct txn_parts *parts);
 /* Notes that the statement that is ending has changed a stored row. */
 void txn_filter_note_write(struct txn *txn, struct slice key);
-/* For txn_release_since: the writes and locks after this many locking reads are undone. */
+/* For txn_release_since: forgets the writes and locks that followed locking read number
+ * `requests`. */
 void txn_filter_forget_since(struct txn *txn, uint64_t requests);
 
 #endif

@@ -31,10 +31,11 @@ struct txn_changes {
 enum status txn_changes_next(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
                              const Cairn__KvChangesReply **page, struct error *error) MUST_CHECK;
 
-/* Marks the transaction's snapshot as needed, from now until it ends. */
+/* Marks the transaction's snapshot as needed until the transaction ends, so that
+ * txn_manager_oldest_retained reports it. */
 void txn_retain(struct txn *txn);
-/* The oldest snapshot among live transactions that have been marked for at most
- * `max_ns`; HLC_MAX if there is none. *any: some transaction is marked. */
+/* The oldest snapshot among live transactions that called txn_retain at most `max_ns` ago; HLC_MAX
+ * if there is none. Sets *any to whether any live transaction has called txn_retain. */
 hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uint64_t max_ns,
                                           bool *any);
 

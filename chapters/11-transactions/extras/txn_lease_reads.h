@@ -13,10 +13,10 @@
 
 struct txn_lease_reads;
 
-/* NULL, and nothing is sent, unless the scan has a program and no gaps, is read to its end, and
- * covers more ranges than read-ahead asks at once. */
+/* Sends the empty reads. Returns NULL and sends nothing unless the scan has a program and no gaps,
+ * will be read to its end, and covers more ranges than read-ahead requests at once. */
 struct txn_lease_reads *txn_lease_reads_start(struct txn *txn, const struct txn_scan *scan);
-/* Cancels those that are still under way. Accepts NULL. */
+/* Cancels the reads that are still in flight. Accepts NULL. */
 void txn_lease_reads_free(struct txn_lease_reads *reads);
 
 #endif

@@ -4,13 +4,15 @@
 
 #include "txn.h"
 
-/* Locks rows as TXN_FOR_UPDATE does, but leaves those alone that another transaction has locked. In
- * the order of the keys, and until it has `wanted` of them: it has looked at *tried keys. A key
- * without a row counts, too: nobody had locked it. One round trip for each range. */
+/* The result of txn_lock_free for one key. `row` is valid if `locked` is set. */
 struct txn_free_row {
     bool locked;
     struct txn_value row;
 };
+/* Locks keys in the given order, as TXN_FOR_UPDATE does, but skips those that another transaction
+ * has locked. Stops when `wanted` keys are locked; a key without a row counts too. Fills in `rows`,
+ * which has `count` entries, and sets *tried to the number of keys examined. Values are allocated
+ * in the arena. Takes one round trip for each range. */
 enum status txn_lock_free(struct txn *txn, const struct slice *keys, size_t count, size_t wanted,
                           struct arena *arena, struct txn_free_row *rows, size_t *tried,
                           struct error *error) MUST_CHECK;

@@ -1,4 +1,5 @@
-/* txn_lock_log.h - reads whose validation can be withdrawn, or concerns only existence. */
+/* txn_lock_log.h - the gateway's log of the reads that cannot go into the read set: those whose
+ * validation ends when their lock is released, or checks only that the key exists. */
 #ifndef CAIRN_TXN_LOCK_LOG_H
 #define CAIRN_TXN_LOCK_LOG_H
 
@@ -27,11 +28,11 @@ struct txn_last_lock {
 struct txn_lock_log {
     bool enabled;
     uint64_t requests;    /* locking reads so far */
-    size_t reserved;      /* txn_may_reserve */
+    size_t reserved;      /* keys counted by txn_may_reserve */
     hlc_timestamp newest; /* of the versions that the running statement has locked */
     struct txn_log_entry *entries;
     size_t count, capacity, key_bytes;
-    struct slice contended; /* the last attempt to commit yielded for this key; or empty */
+    struct slice contended; /* the key whose lock the last commit attempt must wait for; or empty */
     struct txn_last_lock last;
     struct txn_exclusions *exclusions; /* txn_predicate.c */
     size_t excluded;                   /* fingerprints in all of them */
@@ -39,17 +40,20 @@ struct txn_lock_log {
     size_t filter_count;
 };
 
-/* Record a read. False: the caller must add it to the read set as usual. */
+/* Both record a read in the log. If they return false, the caller must add the read to the read
+ * set. */
 bool txn_log_key(struct txn *txn, unsigned flags, struct slice key, bool found);
 bool txn_log_page(struct txn *txn, unsigned flags, struct span span,
                   const Cairn__KvScanReply *page);
-/* Keeps lock_log.newest up to date. */
+/* After a locking read, raises lock_log.newest to `version`. */
 void txn_log_version(struct txn *txn, unsigned flags, hlc_timestamp version);
-/* Whether the version of a key that such a read has found is of no concern. */
+/* Whether a read with these flags depends only on the key's existence, and not on its version. */
 bool txn_ignores_version(const struct txn *txn, unsigned flags);
 void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *entry);
 void txn_log_truncate(struct txn_lock_log *log, size_t count);
-/* After a read from a leader, and instead of one. False: the leader must be asked. */
+/* A cache of the last locked row. txn_last_lock_note stores a row that a leader has returned.
+ * txn_last_lock_read answers a repeated locking read from it, or returns false if the caller must
+ * ask the leader. */
 void txn_last_lock_note(struct txn *txn, unsigned flags, struct slice key,
                         const Cairn__KvValue *value);
 bool txn_last_lock_read(struct txn *txn, unsigned flags, struct slice key, struct arena *arena,

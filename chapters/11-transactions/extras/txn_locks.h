@@ -14,7 +14,8 @@
 #include "txn.h"
 #include "txn_lock_free.h"
 
-/* Before the first read. Its commit then also waits for keys that others have reserved. */
+/* Call it before the first read. The transaction's commit then also waits for keys that other
+ * transactions have locked with TXN_RESERVE. */
 void txn_enable_lock_modes(struct txn *txn);
 bool txn_has_lock_modes(const struct txn *txn);
 enum txn_isolation txn_isolation_level(const struct txn *txn);
@@ -39,27 +40,29 @@ static inline unsigned txn_lock_flags(enum lock_mode mode) {
 enum status txn_put_locked(struct txn *txn, struct slice key, struct slice value,
                            struct error *error) MUST_CHECK;
 
-/* A bulk insert must not fill the lock tables. True, and counted, if the transaction may lock that
- * many more keys to insert or delete them. Never suspends. */
+/* Keeps a bulk insert from filling the lock tables. txn_may_reserve returns whether the transaction
+ * may lock `count` more keys to insert or delete them, and if so counts them against this limit.
+ * Never suspends. */
 enum { TXN_RESERVED_KEYS_MAX = 10000 };
 bool txn_may_reserve(struct txn *txn, size_t count);
 
-/* txn_lock_free with the flags of a locking read. Once lock modes are enabled, both may pass keys
- * without a row and not count them. */
+/* Like txn_lock_free, with the flags of a locking read. Once lock modes are enabled, both functions
+ * may skip keys that have no row, without counting them towards `wanted`. */
 enum status txn_lock_free_as(struct txn *txn, unsigned flags, const struct slice *keys,
                              size_t count, size_t wanted, struct arena *arena,
                              struct txn_free_row *rows, size_t *tried,
                              struct error *error) MUST_CHECK;
 
-/* The running statement has no use for a fence that it expected. txn_check_fences skips it, but it
- * still guards what was read or written under the prefix. Never suspends. */
+/* Declares that the running statement no longer relies on this fence. txn_check_fences skips the
+ * fence, but it still guards what was read or written under the prefix. Never suspends. */
 void txn_withdraw_fence(struct txn *txn, struct slice prefix);
 
 /* At TXN_READ_COMMITTED, moves the reads of the running statement to `moment` (0: now). */
 void txn_move_statement(struct txn *txn, hlc_timestamp moment);
 
-/* Validates [start, end) from the read timestamp on, which the transaction must have, as if it had
- * been read with TXN_KEEP. At every level, txn_release_since ends that. */
+/* Validates [start, end) from the read timestamp on, as if the span had been read with TXN_KEEP.
+ * The transaction must have a read timestamp. txn_release_since ends this validation, at every
+ * isolation level. */
 enum status txn_watch_span(struct txn *txn, struct slice start, struct slice end,
                            struct error *error) MUST_CHECK;
 
@@ -73,8 +76,9 @@ struct txn_lock_mark {
     size_t entries;
 };
 struct txn_lock_mark txn_lock_mark(struct txn *txn);
-/* Releases the locks taken since the mark, whose writes must be undone. Later marks are void. One
- * round trip for each range with locks; none if no lock was requested since. */
+/* Releases the locks taken since the mark; the caller must undo the writes made under them. Later
+ * marks become invalid. Takes one round trip for each range with locks, and none if no lock was
+ * requested since the mark. */
 enum status txn_release_since(struct txn *txn, struct txn_lock_mark mark,
                               struct error *error) MUST_CHECK;
 /* The same for the TXN_TENTATIVE locks on keys that the transaction has not written. */
@@ -90,9 +94,10 @@ struct txn_lock_state {
     struct slice wait_key; /* in the range from which it awaits a lock */
     uint64_t wait_number;  /* of that request; 0: it awaits none */
 };
-/* A locking read is unanswered. */
+/* Whether a locking read of the transaction is waiting for its reply. */
 bool txn_awaits_lock(const struct txn *txn);
-/* Copied into the arena. May be called while the transaction is suspended. Never suspends. */
+/* Returns a copy of the transaction's lock state, in the arena. May be called while the
+ * transaction's coroutine is suspended. Never suspends. */
 struct txn_lock_state txn_lock_state(const struct txn *txn, struct arena *arena);
 
 /* Lists the locks of all transactions in the ranges that hold the spans, at most 10,000 for each

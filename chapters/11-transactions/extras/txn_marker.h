@@ -10,22 +10,24 @@
 #include "txn.h"
 
 /* Buffers a marker under a prefix that is used for nothing else. The caller checks that feature
- * level 2 is active. Never suspends. TOO_LARGE. */
+ * level 2 is active. Never suspends. TOO_LARGE: the write buffer is full. */
 enum status txn_put_marker(struct txn *txn, struct slice prefix, struct error *error) MUST_CHECK;
 
 /* Has the running statement locked a version, or met a deletion, that is newer than its snapshot?
  * Always false at the other isolation levels. Never suspends. */
 bool txn_has_locked_newer(const struct txn *txn);
 
-/* If so: was a marker committed under the prefix between the snapshot and that version?
+/* Call it if txn_has_locked_newer. Sets *found to whether a marker was committed under the prefix
+ * between the statement's snapshot and the newer version.
  *
  * The statement has checked this prefix up to *checked (at first 0), which is advanced. A round
  * trip is needed only if a locking read has met a newer version since. */
 enum status txn_find_marker(struct txn *txn, struct slice prefix, hlc_timestamp *checked,
                             bool *found, struct error *error) MUST_CHECK;
 
-/* For a new transaction, which gets its read timestamp here: was a marker committed under the
- * prefix between `after` and that? Also true if `after` is 0, or too long ago to tell. */
+/* Sets *found to whether a marker was committed under the prefix between `after` and the read
+ * timestamp, which a new transaction gets here. *found is also true if `after` is 0, or too old to
+ * check. */
 enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
                                  bool *found, struct error *error) MUST_CHECK;
 /* The same, but it does not wait for the outcome of a prepared marker. Without an answer after two

@@ -1,4 +1,5 @@
-/* txn_own.h - keys that only one transaction knows of. The conventions are those of txn.h. */
+/* txn_own.h - key prefixes that are private to one transaction until it commits, such as that of a
+ * table that it creates. The conventions are those of txn.h. */
 #ifndef CAIRN_TXN_OWN_H
 #define CAIRN_TXN_OWN_H
 
@@ -11,35 +12,38 @@ struct txn_manager;
 
 typedef uint64_t txn_savepoint_id; /* as in txn.h */
 
-/* Nobody else reads or writes keys with this prefix before the transaction commits. So what it
- * reads there is not validated. Copies. Never suspends. */
+/* Declares that no other client reads or writes keys with this prefix before the transaction
+ * commits, so reads there are not validated. Copies the prefix. Never suspends. */
 void txn_own(struct txn *txn, struct slice prefix);
-/* *since (may be NULL): savepoints up to it are older than the prefix. Never suspends. */
+/* Whether the transaction owns the key. If so, sets *since (which may be NULL) to the savepoint at
+ * which it began to own the prefix. Never suspends. */
 bool txn_owns(const struct txn *txn, struct slice key, txn_savepoint_id *since);
-/* Does any transaction that has not been freed? Never suspends. */
+/* Whether any transaction that has not been freed owns the key. Never suspends. */
 bool txn_manager_owns(const struct txn_manager *manager, struct slice key);
-/* Another transaction, under the same request. Never suspends. */
+/* Begins an independent transaction with the same manager and request as `txn`. Never suspends. */
 struct txn *txn_begin_beside(const struct txn *txn);
-/* Writes what another one would have written, to keys that this one has not. Never suspends.
- * TOO_LARGE. */
+/* Copies the buffered writes of `from` into `txn`, which must not have written the same keys. Never
+ * suspends. TOO_LARGE: they do not fit in the write buffer. */
 enum status txn_take_writes(struct txn *txn, const struct txn *from,
                             struct error *error) MUST_CHECK;
-/* Reads at this moment, a ticket, from now on. CONFLICT if what was read has changed. */
+/* Advances the read timestamp to `moment`, a timestamp from the oracle. CONFLICT: something that
+ * the transaction has read has changed by then. */
 enum status txn_catch_up(struct txn *txn, hlc_timestamp moment, struct error *error) MUST_CHECK;
 
-/* The alternative to txn_catch_up that keeps the snapshot: only the keys with this prefix are read
+/* An alternative to txn_catch_up that keeps the snapshot: only the keys with this prefix are read
  * at `moment`, and the transaction owns them. One txn_get_many must not mix them with other keys.
- * `watched`: others may still write there, which txn_confirm_adopted finds. Never suspends. */
+ * Set `watched` if other transactions may still write there; txn_confirm_adopted detects such
+ * writes. Never suspends. */
 void txn_adopt(struct txn *txn, struct slice prefix, hlc_timestamp moment, bool watched);
-/* After the last read. CONFLICT, now or at the commit, if a watched prefix has been written since
- * it was adopted. */
+/* Call it after the last read. If a watched prefix has been written since it was adopted, either
+ * this call or the commit fails with CONFLICT. */
 enum status txn_confirm_adopted(struct txn *txn, struct error *error) MUST_CHECK;
 
 /* ---- for the gateway ------------------------------------------------------------------------- */
 
 struct txn_owned {
     struct slice prefix;    /* in the transaction's arena */
-    txn_savepoint_id since; /* savepoints up to this one are older */
+    txn_savepoint_id since; /* the savepoint at which the ownership began */
     hlc_timestamp adopted;  /* 0: never */
     bool watched;
     struct txn_owned *next;

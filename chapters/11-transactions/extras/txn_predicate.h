@@ -20,8 +20,9 @@ struct txn_predicate {
 
 /* True at TXN_READ_COMMITTED with lock modes, if there is room for that many more fingerprints. */
 bool txn_may_exclude(const struct txn *txn, size_t count);
-/* The commit ends with CONFLICT if the span then has a row with this fingerprint that was written
- * after `since`. Copies. txn_release_since withdraws it. */
+/* Makes the commit fail with CONFLICT if the predicate's span then has a row with this fingerprint
+ * that was written after `since`. Copies the predicate. txn_release_since withdraws the
+ * condition. */
 void txn_exclude(struct txn *txn, const struct txn_predicate *predicate, uint64_t fingerprint,
                  hlc_timestamp since);
 
@@ -30,7 +31,8 @@ void txn_exclude(struct txn *txn, const struct txn_predicate *predicate, uint64_
 struct txn_lock_log;
 struct txn_parts;
 
-/* Those that were added after the locking read with this number; 0 frees all. */
+/* Withdraws the txn_exclude conditions added after locking read number `after`; 0 frees them
+ * all. */
 void txn_withdraw_exclusions(struct txn_lock_log *log, uint64_t after);
 void txn_split_predicates(const struct txn_lock_log *log, struct txn_parts *parts);
 

@@ -1,4 +1,4 @@
-/* leader_budget.h - limits what large transactions take of a node that leads their ranges.
+/* leader_budget.h - limits the memory that large transactions use on the leader of their ranges.
  *
  * A prepared part stays in its leader's memory until it is decided, with a latch for each key. The
  * gateways limit each transaction, but many gateways can send to one leader. Transactions that are
@@ -17,19 +17,22 @@ struct leader_budget {
     uint64_t restore_after_ns; /* see leader_may_restore */
 };
 
-/* evaluate, before a vote. TOO_LARGE. */
+/* Call it from a PREPARE's `evaluate`, before the vote. TOO_LARGE: the transaction is large, and
+ * the node's budget is used up. */
 enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                  struct error *error) MUST_CHECK;
-/* On the gateway: is this such a refusal? */
+/* On the gateway: whether this error is a refusal by leader_admit_prepare. */
 bool leader_budget_refused(const struct error *received);
-/* declare. BUSY while the node is carrying out several decisions of large transactions. A gateway
- * sends only a few at a time, but once it is dead every part is resolved on its own. */
+/* Call it from a DECIDE's `declare`. BUSY: the transaction is large, and the node is already
+ * applying several such decisions. A gateway sends only a few at a time, but if it dies, all parts
+ * are resolved independently. */
 enum status leader_admit_decide(struct evaluation *evaluation, const Cairn__TxnDecide *decide,
                                 struct error *error) MUST_CHECK;
 
-/* A new leader restores one large part per turn, but a node may take over many ranges at once. So
- * each such part is followed by a pause for all of them, in which the turn ends. `size_bytes` is
- * that of the stored part. */
+/* Paces a new leader's restoring of prepared parts. Each range restores one large part per turn,
+ * but a node may take over many ranges at once, so each large part is followed by a pause for all
+ * ranges. leader_may_restore returns whether a stored part of `size_bytes` may be restored now.
+ * leader_note_restored starts the pause, after a restore that began at `start_ns`. */
 bool leader_may_restore(const struct leader_commands *commands, size_t size_bytes);
 void leader_note_restored(const struct leader_commands *commands, uint64_t start_ns);
 

@@ -86,7 +86,7 @@ const char *etcd_error_text(enum etcd_error error);
 struct etcd_interval {
     struct slice key, range_end;
 };
-/* Of any message with these two fields. */
+/* The interval of any message that has the fields `key` and `range_end`. */
 #define ETCD_INTERVAL_OF(message)                                                                  \
     ((struct etcd_interval){rpc_slice((message)->key), rpc_slice((message)->range_end)})
 #define ETCD_UNBOUNDED SLICE_LITERAL("\0")

@@ -25,10 +25,11 @@ struct etcd_snapshot_reader {
     uint64_t snapshot_id, page_number;
 };
 
-/* Verifies the whole file, which the reader borrows. INVALID: another format; CORRUPT. */
+/* Verifies the whole file, which the reader borrows. INVALID: the file is not a Cairn snapshot.
+ * CORRUPT: it is truncated or does not match its checksum. */
 enum status etcd_snapshot_open(struct slice file, struct etcd_snapshot_reader *out,
                                struct error *error) MUST_CHECK;
-/* The request that restores the next page, in the arena. CORRUPT. */
+/* Builds the request that restores the next page, in the arena. CORRUPT: the page is malformed. */
 enum status etcd_snapshot_next(struct etcd_snapshot_reader *reader, struct arena *arena,
                                Cairn__EtcdRestoreRequest *out, struct error *error) MUST_CHECK;
 

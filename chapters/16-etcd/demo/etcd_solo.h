@@ -14,7 +14,8 @@ struct etcd_solo {
     struct etcd_server *server;
 };
 
-/* Borrows the engine and the metrics, and leads at once. IO, CORRUPT. */
+/* Opens the store, which leads at once. Borrows the engine and the metrics. IO or CORRUPT: the
+ * stored state cannot be read. */
 enum status etcd_solo_open(struct env *env, struct engine *engine, struct metrics *metrics,
                            struct etcd_solo **out, struct error *error) MUST_CHECK;
 /* The same with a size quota other than the default. */
@@ -22,7 +23,7 @@ enum status etcd_solo_open_with_quota(struct env *env, struct engine *engine,
                                       struct metrics *metrics, uint64_t quota_bytes,
                                       struct etcd_solo **out, struct error *error) MUST_CHECK;
 const struct grpc_service *etcd_solo_service(const struct etcd_solo *solo);
-/* All calls have ended and the lanes have settled. NULL is fine. */
+/* Call it when all calls have ended and no work is left on the lanes. Accepts NULL. */
 void etcd_solo_close(struct etcd_solo *solo);
 
 #endif

@@ -23,7 +23,7 @@ struct rest_server *rest_server_new(const struct rest_server_options *options);
 /* Cancels all calls and closes all connections, also those of an HTTP server that it is joined to
  * by `fallback` or http_server_delegate. NULL is fine. */
 void rest_server_free(struct rest_server *server);
-/* The row for port_add. It recognizes only the REST paths. */
+/* Returns the protocol to pass to port_add. It recognizes only the REST paths. */
 struct port_protocol rest_server_protocol(struct rest_server *server);
 /* Lets `http` answer the REST paths too. `protocol` is a rest_server_protocol, whose server must be
  * freed before `http`. */

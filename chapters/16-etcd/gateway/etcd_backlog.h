@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Zero-filled but for min_bytes. */
+/* The owner sets min_bytes and zeroes the rest. */
 struct etcd_backlog {
     uint64_t min_bytes;
     uint64_t bytes;               /* of the admitted writes that have not ended */
@@ -43,16 +43,17 @@ struct etcd_backlog_entry {
     uint64_t earlier_latency_ns, earlier_round_trip_ns; /* for invariant 3 */
 };
 
-/* False: refuse the write. Otherwise it counts until etcd_backlog_remove. */
+/* Returns false if the write must be refused. An admitted write counts towards the backlog until
+ * etcd_backlog_remove. */
 bool etcd_backlog_admit(struct etcd_backlog *backlog, struct etcd_backlog_entry *write,
                         uint64_t size_bytes, uint64_t now_ns, uint64_t deadline_ns);
 /* For a write that has had to wait: whether its reply would still come in time. */
 bool etcd_backlog_has_time(const struct etcd_backlog *backlog, uint64_t now_ns,
                            uint64_t deadline_ns);
-/* A write that was sent is now answered, or has failed. */
+/* Updates the measurements when a write that was sent has been answered or has failed. */
 void etcd_backlog_measure(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write,
                           bool answered, uint64_t now_ns);
-/* A zero-filled entry is fine. */
+/* Removes the write from the backlog. Accepts a zero-filled entry. */
 void etcd_backlog_remove(struct etcd_backlog *backlog, const struct etcd_backlog_entry *write);
 
 #endif

@@ -23,11 +23,12 @@ struct etcd_cursor {
  * `current` if that is 0. False if the start is below `compacted`. */
 bool etcd_cursor_start(struct etcd_cursor *cursor, int64_t requested, int64_t current,
                        int64_t compacted) MUST_CHECK;
-/* Whether the event is in its interval, passes its filters and is not behind its position. */
+/* Whether the event is in the cursor's interval, passes its filters and is not below
+ * next_revision. */
 bool etcd_cursor_wants(const struct etcd_cursor *cursor, const Mvccpb__Event *event);
-/* All wanted events up to and including `revision` were sent. */
+/* Records that all wanted events up to and including `revision` have been sent. */
 void etcd_cursor_advance(struct etcd_cursor *cursor, int64_t revision);
-/* Whether it would miss nothing by taking only the events after `feed_revision`. */
+/* Whether the watcher would miss nothing if it got only the events after `feed_revision`. */
 bool etcd_cursor_can_follow(const struct etcd_cursor *cursor, int64_t feed_revision);
 /* Whether a progress notification for `revision` keeps invariant 3. */
 bool etcd_cursor_is_at(const struct etcd_cursor *cursor, int64_t revision);

@@ -9,15 +9,16 @@ void etcd_backlog_send(const struct etcd_backlog *backlog, struct etcd_backlog_e
                        uint64_t now_ns);
 
 /* etcd_watch_flow.c */
-/* Whether the stream may send so much now, within the node's budget or its connection's allowance.
- * In the second case the allowance is charged. */
+/* Whether the stream may send `size_bytes` now, within either the node's budget or its connection's
+ * allowance. In the second case the allowance is charged. */
 bool etcd_flow_claim(struct etcd_watch_stream *stream, size_t size_bytes) MUST_CHECK;
-/* The stream, which has no slot, gets none until so much room is set aside for it. It is then
- * woken. etcd_flow_release_slot ends the wait, or returns the room. */
+/* Blocks a stream that has no slot until `size_bytes` of the budget are reserved for it, and then
+ * wakes the stream. etcd_flow_release_slot ends the wait, or returns the reservation. */
 void etcd_flow_await_room(struct etcd_watch_stream *stream, size_t size_bytes);
 /* The callback of the timer `retry`. */
 void etcd_flow_retry(void *arg);
-/* The stream has no watchers left, and is about to be freed. */
+/* Removes a stream from flow control. Call it when the stream has no watchers left, before freeing
+ * it. */
 void etcd_flow_leave(struct etcd_watch_stream *stream);
 
 #endif

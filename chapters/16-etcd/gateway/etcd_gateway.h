@@ -27,7 +27,7 @@ struct etcd_write_window {
     size_t count, bytes;
     struct etcd_forward *waiting;
     bool is_advancing;
-    struct etcd_backlog backlog; /* of both */
+    struct etcd_backlog backlog; /* counts both kinds of writes */
 };
 
 struct etcd_feed;
@@ -65,7 +65,7 @@ struct etcd_reply etcd_server_check(const struct etcd_server *server, struct err
 void etcd_server_isolate_span(struct etcd_server *server);
 Etcdserverpb__ResponseHeader etcd_header(const struct etcd_server *server, int64_t revision);
 
-/* False if the server cannot serve yet: the call was finished. */
+/* Returns false, and finishes the call with an error, if the server cannot serve yet. */
 bool etcd_call_admit(struct grpc_call *call) MUST_CHECK;
 /* Whether the client prefers an error to waiting for a leader. */
 bool etcd_call_requires_leader(const struct grpc_call *call);
@@ -81,7 +81,7 @@ struct etcd_forward;
 /* The reply is valid during the callback, after which the forward is freed. */
 typedef void (*etcd_reply_callback)(void *arg, const struct etcd_reply *reply);
 
-/* Both copy the request. */
+/* Both create a request for etcd_forward_start, with a copy of the message. */
 struct etcd_forward *etcd_forward_new(struct etcd_server *server, enum etcd_op op,
                                       struct slice message);
 struct etcd_forward *etcd_forward_of(struct etcd_server *server, enum etcd_op op,
@@ -89,7 +89,8 @@ struct etcd_forward *etcd_forward_of(struct etcd_server *server, enum etcd_op op
 /* `done` runs once, possibly before this returns. */
 void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
                         etcd_reply_callback done, void *arg);
-/* `done` will not run, though the request may take effect. NULL is fine. */
+/* Gives up on the request: `done` will not run, but the request may still take effect. Accepts
+ * NULL. */
 void etcd_forward_abandon(struct etcd_forward *forward);
 /* Unpacks the response to `op`. NULL if the reply is an error or malformed. */
 void *etcd_reply_unpack(const struct etcd_reply *reply, enum etcd_op op, struct arena *arena);
@@ -105,9 +106,10 @@ void etcd_replica_read(struct etcd_server *server, struct slice payload,
 
 /* ---- etcd_restart.c ------------------------------------------------------------------------- */
 
-/* restart.revision is ETCD_REVISION_UNKNOWN from now until the leader has answered. */
+/* Call it after a restart. Sets restart.revision to ETCD_REVISION_UNKNOWN until the leader has
+ * reported its revision. */
 void etcd_restart_begin(struct etcd_server *server);
-/* Takes the reply to an ETCD_OP_REVISION. */
+/* Passes in the leader's reply to an ETCD_OP_REVISION, for restart.revision. */
 void etcd_restart_note(struct etcd_server *server, const struct etcd_reply *reply);
 
 /* ---- the services --------------------------------------------------------------------------- */

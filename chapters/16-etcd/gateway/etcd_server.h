@@ -32,13 +32,14 @@ struct etcd_server_sources {
     bool restarted; /* the node has run before */
 };
 
-/* Calls fail with "no leader" until it is attached. */
+/* Until etcd_server_attach, the server's calls fail with "no leader". */
 struct etcd_server *etcd_server_new(struct env *env, struct metrics *metrics);
 void etcd_server_attach(struct etcd_server *server, const struct etcd_server_sources *sources);
-/* Ends its background work. Call it before its sources are freed. NULL is fine. */
+/* Ends the server's background work. Call it before the etcd_server_sources are freed. Accepts
+ * NULL. */
 void etcd_server_stop(struct etcd_server *server);
-/* Call it last: the transports have cancelled their calls, the lanes have settled, and the kv and
- * the peers have answered everything. It no longer uses its sources. NULL is fine. */
+/* Call it last: after the transports have cancelled their calls, the lanes are idle, and the kv and
+ * the peers have answered all requests. Does not use the etcd_server_sources. Accepts NULL. */
 void etcd_server_free(struct etcd_server *server);
 
 struct etcd_usage {
@@ -46,8 +47,9 @@ struct etcd_usage {
     bool alarm;          /* NOSPACE */
 };
 
-/* From this node's replica of the etcd span; false if it has none. It never waits for the disk: if
- * the state is not in memory, it starts a read and returns what the previous call found. */
+/* Reads the usage from this node's replica of the etcd span. Returns false if the node has none.
+ * Never waits for the disk: if the state is not in memory, it starts a read and reports what the
+ * previous call found. */
 bool etcd_server_usage(struct etcd_server *server, struct etcd_usage *out);
 
 /* For etcd_leader_options. Valid as long as the server. */

@@ -39,11 +39,11 @@ struct etcd_watcher {
     uint8_t keys[]; /* the cursor's key and range_end, adjacent */
 };
 
-/* For etcd_watch_flow.c: of one stream, and of all. */
+/* The flow control state (etcd_watch_flow.c) of one stream, and below, of all streams. */
 struct etcd_stream_flow {
     size_t unsent_bytes;  /* as last seen */
     size_t page_bytes;    /* room that is set aside for its next page */
-    size_t counted_bytes; /* both together, but without the first if the stream has stalled */
+    size_t counted_bytes; /* the sum of those two; only page_bytes if the stream has stalled */
     size_t reserve_bytes; /* the part of them that is charged to its connection's allowance */
     size_t wanted_bytes;  /* while it is blocked */
     uint64_t changed_ns;
@@ -111,25 +111,25 @@ struct etcd_feed {
 
 /* Starts the feed after `revision`, unless it is running. It stops when no watcher is left. */
 void etcd_feed_start(struct etcd_feed *feed, int64_t revision);
-/* Makes a watcher that is in no list synced or lagging, as its cursor allows. */
+/* Adds a watcher that is in no list to the synced or the lagging ones, depending on its cursor. */
 void etcd_feed_place(struct etcd_feed *feed, struct etcd_watcher *watcher);
-/* Takes it out of its list. */
+/* Removes the watcher from its group, or from the list of lagging watchers. */
 void etcd_feed_remove(struct etcd_feed *feed, struct etcd_watcher *watcher);
-/* Whether it is synced, and is not waiting for the page that is being fanned out. */
+/* Whether the watcher is synced, and is not waiting for the page that is being fanned out. */
 bool etcd_feed_has_served(const struct etcd_watcher *watcher);
 /* NULL if the reply is an error or malformed. */
 const Cairn__EtcdEvents *etcd_events_unpack(const struct etcd_reply *reply, struct arena *arena);
 
 /* ---- etcd_watcher.c ------------------------------------------------------------------------- */
 
-/* Each sends the response to the request. */
+/* Each handles one request of the client, and sends the response. */
 void etcd_watcher_create(struct etcd_watch_stream *stream,
                          const Etcdserverpb__WatchCreateRequest *request, int64_t current,
                          int64_t compacted);
 void etcd_watcher_cancel(struct etcd_watch_stream *stream, int64_t id);
 void etcd_watcher_free(struct etcd_watcher *watcher);
-/* Sends the events that it wants, of a page that ends at `revision`. False, with nothing changed,
- * if the client is not reading. */
+/* Sends the watcher its matching events from a page that ends at `revision`. Returns false, and
+ * changes nothing, if the client is not reading. */
 bool etcd_watcher_deliver(struct etcd_watcher *watcher, Mvccpb__Event *const *events, size_t count,
                           int64_t revision) MUST_CHECK;
 /* Takes the next step, if any, to read and deliver a page for the first lagging watcher. */
@@ -141,7 +141,8 @@ void etcd_watcher_catch_up(struct etcd_watch_stream *stream);
 void etcd_flow_count(struct etcd_watch_stream *stream);
 /* Whether the node's budget admits a response of this size now. */
 bool etcd_flow_admits(struct etcd_feed *feed, size_t size_bytes);
-/* A stream needs a slot to read and hold a page. False: it is woken when it has one. */
+/* Acquires the slot that a stream needs to read and hold a page. If the result is false, the stream
+ * is woken when it gets one. */
 bool etcd_flow_acquire_slot(struct etcd_watch_stream *stream) MUST_CHECK;
 /* Gives up the slot, or the wait for one. No-op if it has neither. */
 void etcd_flow_release_slot(struct etcd_watch_stream *stream);
@@ -150,13 +151,13 @@ void etcd_flow_release_slot(struct etcd_watch_stream *stream);
 
 /* Schedules the stream's next step. */
 void etcd_watch_wake(struct etcd_watch_stream *stream);
-/* Answers its progress requests, if all of its watchers have reached the feed. */
+/* Answers the stream's progress requests, if all of its watchers have caught up with the feed. */
 void etcd_watch_answer_progress(struct etcd_watch_stream *stream);
-/* A read on its behalf has failed: it retries later, or ends. */
+/* Handles a failed read for the stream: either schedules a retry or ends the stream. */
 void etcd_watch_read_failed(struct etcd_watch_stream *stream, enum etcd_error error);
 /* Ends the call and frees the stream. */
 void etcd_watch_finish(struct etcd_watch_stream *stream, enum etcd_error error);
-/* Adds the header. */
+/* Adds a header with `revision` to the response, and sends it. */
 void etcd_watch_send(struct etcd_watch_stream *stream, Etcdserverpb__WatchResponse response,
                      int64_t revision);
 

@@ -26,8 +26,8 @@ struct etcd_leader_options {
     struct etcd_read_budget *read_budget; /* the node's; NULL: large reads never wait */
 };
 
-/* For every store, before store_attach: a split or a merge can bring it the etcd span. The store
- * frees what this allocates. */
+/* Registers the etcd commands. Call it for every store, before store_attach, because a split or a
+ * merge can move the etcd span to any store. The store frees what this allocates. */
 void etcd_leader_install(struct store *store, const struct etcd_leader_options *options);
 
 #endif

@@ -48,10 +48,11 @@ struct etcd_leader {
 
 /* etcd_leader.c */
 struct etcd_pending *etcd_pending_new(void);
-/* Removes it from the list, sends its reply or the error (if not NULL), and frees it. */
+/* Removes the request from `list`, sends its reply (or `error`, if not NULL), and frees the
+ * request. */
 void etcd_pending_finish(struct etcd_leader *leader, struct etcd_pending **list,
                          struct etcd_pending *pending, const struct error *error);
-/* A batch was applied and has left this state. */
+/* Call it when a batch has been applied, with the resulting state. */
 void etcd_leader_advance(struct etcd_leader *leader, const struct etcd_state *state);
 /* Starts the delay before the next purge, if one is needed. */
 void etcd_leader_schedule_purge(struct etcd_leader *leader);

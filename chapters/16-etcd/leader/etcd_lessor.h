@@ -24,16 +24,17 @@ struct etcd_lessor {
 /* Loading all at once could hold the loop for long enough to cause another election. */
 enum { ETCD_LEASES_PER_LOAD = 4096 };
 
-/* Starts the countdowns of the next stored leases. Call it after etcd_lessor_clear, and again until
- * next_to_load is 0; no request may be admitted or applied meanwhile. Statuses of etcd_view.h. */
+/* Starts the countdowns of the next ETCD_LEASES_PER_LOAD stored leases. Call it after
+ * etcd_lessor_clear, and again until next_to_load is 0; no request may be admitted or applied
+ * meanwhile. Fails as the reads of etcd_view.h do. */
 enum status etcd_lessor_load(struct etcd_lessor *lessor, struct etcd_view *view) MUST_CHECK;
 void etcd_lessor_clear(struct etcd_lessor *lessor);
 
-/* For every request that is queued: does the part that needs a clock or randomness. Returns ETCD_OK
- * or ETCD_TOO_MANY_LEASES. */
+/* Call it for every request that is queued. Does the part of the request that needs a clock or
+ * randomness. Returns ETCD_OK or ETCD_TOO_MANY_LEASES. */
 enum etcd_error etcd_lessor_admit(struct etcd_lessor *lessor,
                                   struct etcd_request *request) MUST_CHECK;
-/* For every request that succeeded and was applied. */
+/* Updates the leases' timers. Call it for every request that succeeded and was applied. */
 void etcd_lessor_applied(struct etcd_lessor *lessor, const struct etcd_request *request);
 /* The request for the first lease in `due`, which must not be empty. If the request is not applied,
  * the lease becomes due again. */

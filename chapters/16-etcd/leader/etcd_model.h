@@ -29,10 +29,11 @@ enum status etcd_evaluate(struct etcd_view *view, const struct etcd_context *con
 
 /* ---- etcd_keys.c ---------------------------------------------------------------------------- */
 
-/* *out borrows from the row. A row that was not found gives a key that does not exist. */
+/* Decodes a row of the KEYS section; *out borrows from the row. A row that was not found gives a
+ * key that does not exist. */
 enum status etcd_kv_of_row(struct etcd_view *view, const struct etcd_row *row,
                            Mvccpb__KeyValue *out) MUST_CHECK;
-/* The value is valid until the next read. */
+/* Reads the key as of `revision`. The value is valid until the view's next read. */
 enum status etcd_key_get(struct etcd_view *view, struct slice key, int64_t revision,
                          Mvccpb__KeyValue *out) MUST_CHECK;
 /* Copies the pair into the arena, counting it against ETCD_MAX_RESPONSE_BYTES. */
@@ -64,7 +65,7 @@ enum status etcd_eval_events(struct etcd_view *view, const Cairn__EtcdEventsRequ
                              Cairn__EtcdEvents *response) MUST_CHECK;
 enum status etcd_eval_compact(struct etcd_view *view,
                               const Etcdserverpb__CompactionRequest *request) MUST_CHECK;
-/* At most once per view. */
+/* Deletes a bounded amount of compacted history. Call it at most once per view. */
 enum status etcd_eval_purge(struct etcd_view *view) MUST_CHECK;
 
 /* ---- etcd_lease.c --------------------------------------------------------------------------- */
@@ -84,7 +85,7 @@ struct etcd_lease_list {
     size_t count, limit;
 };
 enum status etcd_lease_list(struct etcd_view *view, struct etcd_lease_list *out) MUST_CHECK;
-/* At most `limit` of them, from `first_id` on. IDs are ordered as unsigned numbers. */
+/* Lists at most `limit` leases, from `first_id` on. IDs are ordered as unsigned numbers. */
 enum status etcd_lease_page(struct etcd_view *view, int64_t first_id, size_t limit,
                             struct etcd_lease_list *out) MUST_CHECK;
 

@@ -32,27 +32,29 @@ struct etcd_admission {
     struct etcd_admission *prev, *next;
 };
 
-/* Zero-filled but for `env`. It holds no memory. */
+/* The owner sets `env` and zeroes the rest. There is nothing to free. */
 struct etcd_read_budget {
     struct env *env;
     uint64_t reserved_bytes;
     struct etcd_admission *queue;
 };
 
-/* Before the evaluation on the loop: has the view stop at a large response. */
+/* Call it before evaluating the request on the loop. Makes the view return WOULD_BLOCK if the
+ * response becomes large. */
 void etcd_admission_limit(const struct etcd_request *request, struct etcd_view *view);
 /* After that evaluation has returned WOULD_BLOCK: sets the size and the lane. */
 void etcd_admission_plan(struct etcd_admission *admission, const struct etcd_request *request,
                          const struct etcd_view *view);
-/* For the work, on its lane: OK, or the refusal (BUSY, CANCELLED, DEADLINE) with a message. */
+/* Call it first in the work's function, on the worker thread. Returns OK, or the refusal with a
+ * message. BUSY: the caller is congested. CANCELLED or DEADLINE: the caller no longer waits. */
 enum status etcd_admission_check(const struct etcd_admission *admission,
                                  struct error *error) MUST_CHECK;
 
-/* Submits `work` now or later; it always runs and reports. `request` may be NULL, and is borrowed
- * until then. */
+/* Submits `work` to its lane, now or when the budget allows. The work and its `done` callback
+ * always run, even for a refused read. `request` may be NULL, and is borrowed until then. */
 void etcd_read_budget_submit(struct etcd_read_budget *budget, struct etcd_admission *admission,
                              const struct request *request, struct env_work *work);
-/* When the work has reported. */
+/* Returns the read's reservation to the budget. Call it from the work's `done` callback. */
 void etcd_read_budget_release(struct etcd_read_budget *budget, struct etcd_admission *admission);
 
 #endif

@@ -114,7 +114,8 @@ void grpc_call_send_message(struct grpc_call *call, const ProtobufCMessage *mess
 void grpc_call_finish(struct grpc_call *call, enum grpc_code code, const char *text);
 /* False while the client is behind in reading; on_writable follows. */
 bool grpc_call_writable(const struct grpc_call *call);
-/* The client reads so slowly that more large responses would soon cost it its connection. */
+/* Whether the client reads so slowly that more large responses would soon get its connection
+ * closed. */
 bool grpc_call_congested(const struct grpc_call *call);
 /* How much of the call's responses waits in the transport's buffers. */
 size_t grpc_call_unsent_bytes(const struct grpc_call *call);

@@ -44,7 +44,7 @@ struct grpc_server *grpc_server_new(const struct grpc_server_options *options);
 void grpc_server_drain(struct grpc_server *server, void (*done)(void *arg), void *arg);
 /* Cancels all calls and closes all connections. NULL is fine. */
 void grpc_server_free(struct grpc_server *server);
-/* The row for port_add. */
+/* Returns the protocol to pass to port_add. */
 struct port_protocol grpc_server_protocol(struct grpc_server *server);
 
 #endif

@@ -32,8 +32,8 @@ struct grpc_connection {
     struct env_timer keep_alive;
     unsigned silent_periods;
     size_t buffered_bytes;
-    size_t unsent_bytes;  /* the responses among them */
-    uint64_t progress_ns; /* when some were last sent, or began to wait */
+    size_t unsent_bytes;  /* the part of buffered_bytes that is responses */
+    uint64_t progress_ns; /* when responses were last sent, or began to wait */
     bool failed;          /* the task will close it */
 };
 

@@ -14,9 +14,9 @@
 
 /* A call moves forward only, and may skip to CALL_FINISHED. */
 enum call_state {
-    CALL_NEW,        /* unknown to the service; left by open_call */
-    CALL_RECEIVING,  /* left by deliver_requests */
-    CALL_RESPONDING, /* all requests are delivered; left by call_finish */
+    CALL_NEW,        /* unknown to the service, until open_call */
+    CALL_RECEIVING,  /* until deliver_requests has delivered the last request */
+    CALL_RESPONDING, /* all requests are delivered; until call_finish */
     CALL_FINISHED    /* the service is done; responses may still be queued */
 };
 
@@ -159,7 +159,7 @@ static void call_finish(struct grpc_call *call, enum grpc_code code, const char 
     submit_response(stream);
 }
 
-/* Ends the call on the transport's own account. */
+/* Ends the call with an error that the transport has detected, and not the service. */
 static void fail_call(struct grpc_stream *stream, enum grpc_code code, const char *text) {
     if (is_active(stream)) grpc_call_cancel(&stream->call);
     call_finish(&stream->call, code, text);

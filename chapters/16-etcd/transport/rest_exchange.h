@@ -13,7 +13,7 @@
 #include "rest_request.h"
 
 enum exchange_state {
-    EXCHANGE_ROUTING,    /* left by rest_call, or by a response */
+    EXCHANGE_ROUTING,    /* ended by rest_call, or by a response */
     EXCHANGE_DELIVERING, /* the call has requests left to deliver */
     EXCHANGE_WAITING,    /* for the service to finish the call */
     EXCHANGE_RETURNED,   /* a unary call has ended; the route continues in the next step */
@@ -51,11 +51,11 @@ void rest_call(struct rest_exchange *exchange, const struct grpc_method *method,
 /* `headers` are lines that end with CR LF and include Content-Type. */
 void rest_respond(struct rest_exchange *exchange, unsigned status, const char *headers,
                   struct slice body);
-/* Status 200. Releases the reference. */
+/* Responds with status 200 and this JSON body, whose reference it releases. */
 void rest_respond_json(struct rest_exchange *exchange, json_t *body);
-/* With the HTTP status that corresponds to the code. */
+/* Responds with an error, with the HTTP status that corresponds to the gRPC code. */
 void rest_fail(struct rest_exchange *exchange, enum grpc_code code, const char *text);
-/* Status 413 for TOO_LARGE, otherwise 400. */
+/* Responds with status 413 if the error is TOO_LARGE, and otherwise with 400. */
 void rest_refuse_input(struct rest_exchange *exchange, const struct error *error);
 /* Status 415, for a body with a content coding. */
 void rest_refuse_coding(struct rest_exchange *exchange);

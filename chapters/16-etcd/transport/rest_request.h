@@ -9,7 +9,7 @@ enum {
     REST_MAX_REQUEST_BYTES = 3 * 1024 * 1024 /* as sent; holds the largest value in base64 */
 };
 
-/* /v3/, /v3beta/, /kv/ and /version. */
+/* Whether the path belongs to the REST routes: /v3/, /v3beta/, /kv/ or /version. */
 bool rest_has_path(struct slice path);
 /* Whether the body has a content coding, such as gzip. */
 bool rest_request_is_encoded(const struct http_request *request);
@@ -22,7 +22,7 @@ enum status rest_request_precondition(const struct http_request *request, const 
 /* The status of a read of a key with that revision (RFC 9110, 13.2.2): 412 if If-Match does not
  * list it, 304 if If-None-Match does, otherwise 200. Each header counts with up to 16 lines. */
 unsigned rest_request_read_status(const struct http_request *request, int64_t revision);
-/* Whether a browser may have sent it for a page that this node did not serve. */
+/* Whether a browser may have sent the request for a page that this node did not serve. */
 bool rest_request_is_cross_origin(const struct http_request *request);
 
 /* Parses a positive time to live: up to nine digits and s, m, h, d or no unit, which is seconds. */

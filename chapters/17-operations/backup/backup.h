@@ -51,7 +51,7 @@ struct backup_options {
 enum status backup_take(struct backup_client *client, const struct backup_options *options,
                         const struct backup_observer *observer, struct error *error) MUST_CHECK;
 
-/* Reads and checks the whole file. CORRUPT, IO. */
+/* Reads and checks the whole file. CORRUPT: it is damaged. IO: it cannot be read. */
 enum status backup_verify(struct env *env, const struct backup_file *file,
                           const struct backup_observer *observer, struct error *error) MUST_CHECK;
 

@@ -20,7 +20,7 @@ struct backup_client {
     size_t failovers;
 };
 
-/* Zero-filled is idle. It can be reused, and must not move while it runs. */
+/* A zero-filled call is idle. A call can be reused, and must not move while it runs. */
 struct backup_call {
     struct backup_client *client;
     uint32_t method;
@@ -31,7 +31,7 @@ struct backup_call {
     struct error result;
 };
 
-/* After backup_call_deinit of all its calls. */
+/* Call it after backup_call_deinit of all the client's calls. */
 void backup_client_deinit(struct backup_client *client);
 
 /* Copies the request, which is sent when the coroutine next suspends. */
@@ -45,13 +45,13 @@ enum status backup_call_reply(struct backup_call *call, struct arena *arena,
 /* Cancels the call if it is running. */
 void backup_call_deinit(struct backup_call *call);
 
-/* A whole call that has no reply. */
+/* Starts and awaits a call whose reply is not needed. */
 enum status backup_client_run(struct backup_client *client, uint32_t method,
                               const Cairn__BackupRequest *request, struct error *error) MUST_CHECK;
 enum status backup_client_status(struct backup_client *client, struct arena *arena,
                                  Cairn__BackupReply *out, struct error *error) MUST_CHECK;
-/* A whole etcd operation; the response lies in the arena. OUTDATED: the revision was compacted.
- * EXISTS: the key space is not empty. */
+/* Runs one etcd operation, and returns its response in the arena. OUTDATED: the revision was
+ * compacted. EXISTS: the key space is not empty. */
 enum status backup_client_etcd(struct backup_client *client, enum etcd_op op,
                                const ProtobufCMessage *request, struct arena *arena,
                                struct slice *response, struct error *error) MUST_CHECK;

@@ -9,10 +9,10 @@
 #include "backup_client.h"
 #include "backup_file.h"
 
-/* Begins the file and writes the section. */
+/* Calls backup_writer_begin, and writes the etcd section. */
 enum status backup_etcd_save(struct backup_client *client, struct backup_writer *writer,
                              struct error *error) MUST_CHECK;
-/* EXISTS if the cluster's key space has been used. */
+/* Fails with EXISTS if the cluster's etcd key space has been used. */
 enum status backup_etcd_require_unused(struct backup_client *client,
                                        struct error *error) MUST_CHECK;
 /* Loads all pages but the last, which leaves the key space closed to clients; may be repeated. With

@@ -14,7 +14,8 @@ struct backup_file {
     struct backup_manifest manifest;
 };
 
-/* Reads the manifest of file->path and checks the file's size. UNSUPPORTED. */
+/* Reads the manifest of file->path and checks the file's size. UNSUPPORTED: the file has an unknown
+ * format version. */
 enum status backup_file_load(struct env *env, struct backup_file *file,
                              struct error *error) MUST_CHECK;
 

@@ -52,7 +52,8 @@ struct backup_version {
 
 /* Encoders append. */
 void backup_manifest_encode(struct buf *out, const struct backup_manifest *manifest);
-/* Reads the start of a file. CORRUPT; UNSUPPORTED: another format version. */
+/* Decodes the start of a file. CORRUPT: the manifest is damaged, or this is not a backup file.
+ * UNSUPPORTED: the format version is unknown. */
 enum status backup_manifest_decode(struct slice bytes, struct backup_manifest *out,
                                    struct error *error) MUST_CHECK;
 

@@ -44,13 +44,15 @@ struct backup_chain {
     hlc_timestamp at;
 };
 
-/* Reads all manifests. Fails only if the directory cannot be listed. Close it in any case. */
+/* Reads all manifests. Fails only if the directory cannot be listed. Close the series even after a
+ * failure. */
 enum status backup_series_open(struct env *env, const char *dir, struct backup_series *out,
                                struct error *error) MUST_CHECK;
 void backup_series_close(struct backup_series *series);
 
-/* The chain that restores the state at `at`; HLC_MAX: at the latest backup. NOT_FOUND if no backup
- * covers that time, or the problem of a file that is needed, or is newer than the latest backup. */
+/* Finds the chain that restores the state at `at`; HLC_MAX means the latest backup. NOT_FOUND: no
+ * backup covers that time. If a file that is needed, or one newer than the latest intact backup, is
+ * missing or damaged, returns that entry's `problem`. */
 enum status backup_series_chain(const struct backup_series *series, hlc_timestamp at,
                                 struct backup_chain *out, struct error *error) MUST_CHECK;
 

@@ -15,8 +15,8 @@
  *  1. A call is one transaction, and the node keeps no state between calls.
  *  2. A call may be repeated on any node. A delayed duplicate never overwrites a client's data.
  *
- * The methods need feature level 1 (INVALID). In secure mode, only the administrator and nodes can
- * make RPC calls. On the loop; each call runs on a coroutine. */
+ * Below feature level 1 the methods fail with INVALID. In secure mode, only the administrator and
+ * nodes can make RPC calls. On the loop; each call runs on a coroutine. */
 #ifndef CAIRN_BACKUP_SERVICE_H
 #define CAIRN_BACKUP_SERVICE_H
 
@@ -41,8 +41,8 @@ struct sql_server;
 struct backup_service;
 
 struct backup_service *backup_service_new(struct sql_server *sql, struct rpc_server *server);
-/* Cancels the running calls. Before sql_server_free, and in the same step as rpc_server_free. NULL
- * is allowed. */
+/* Cancels the running calls. Call it before sql_server_free, and in the same step of the event loop
+ * as rpc_server_free. Accepts NULL. */
 void backup_service_free(struct backup_service *service);
 
 #endif

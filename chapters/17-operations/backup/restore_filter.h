@@ -17,7 +17,8 @@ struct restore_filter {
     struct arena arena, scratch;
 };
 
-/* Call it for every row, in key order. It may rewrite the value. CORRUPT. */
+/* Sets *out to the phase in which the row is restored, or to RESTORE_NEVER. Call it for every row,
+ * in key order. It may rewrite the value. CORRUPT: a catalog row cannot be interpreted. */
 enum status restore_filter_classify(struct restore_filter *filter, struct slice key,
                                     struct buf *value, enum restore_phase *out,
                                     struct error *error) MUST_CHECK;

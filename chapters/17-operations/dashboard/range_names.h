@@ -16,7 +16,8 @@ struct range_names;
 struct sql_server;
 
 struct range_names *range_names_new(struct sql_server *sql, struct rpc_server *server);
-/* Before `sql`, and in the same step as `server`. NULL is fine, also for the next three. */
+/* Call it before freeing the SQL server, and in the same step of the event loop that frees the RPC
+ * server. This function and the next three accept NULL. */
 void range_names_free(struct range_names *names);
 /* Starts to read the catalog, unless it is unchanged or was just read. */
 void range_names_refresh(struct range_names *names);

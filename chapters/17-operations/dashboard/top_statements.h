@@ -23,7 +23,7 @@ struct top_statements {
 
 /* Asks all nodes, unless the items are recent. A node that does not answer in time is left out. */
 void top_statements_refresh(struct top_statements *top, struct sql_server *sql);
-/* Before the server's peers are freed. */
+/* Call it before the SQL server's peers are freed. */
 void top_statements_deinit(struct top_statements *top);
 
 #endif

@@ -35,7 +35,8 @@ void history_copy_add(struct history_copy *copy, struct history_version version)
  * leave a gap. */
 bool history_copy_extend(struct history_copy *copy, hlc_timestamp after,
                          hlc_timestamp upto) MUST_CHECK;
-/* OK, with a value that the copy owns; NOT_FOUND; INVALID if the timestamp is not covered. */
+/* Reads the key as of `timestamp`. The copy owns *value. NOT_FOUND: the key had no value then.
+ * INVALID: the timestamp is outside the covered period. */
 enum status history_copy_read(const struct history_copy *copy, struct slice key,
                               hlc_timestamp timestamp, struct slice *value) MUST_CHECK;
 

@@ -22,8 +22,9 @@ struct feed_definition {
     struct feed_progress progress;
 };
 
-/* Looks up the statement's tables in the committed catalog, and sets the position to now.
- * 42P01, 42809, 54000. */
+/* Looks up the statement's tables in the committed catalog, and sets the position to now. Fails if
+ * a table does not exist (42P01), a relation is not a table (42809), there are more than
+ * FEED_TABLES_MAX (54000), or feed_check_access fails. */
 enum status feed_resolve_tables(struct sql_context *context, const struct ast_feed *statement,
                                 struct arena *arena, struct feed_definition *out,
                                 struct sql_error *error) MUST_CHECK;
@@ -31,21 +32,23 @@ enum status feed_resolve_tables(struct sql_context *context, const struct ast_fe
 /* Whether the descriptor has another name than the one by which the feed resumes. */
 bool feed_table_is_renamed(const struct feed_table *wanted, const struct sql_table *table);
 struct slice feed_descriptor_key(uint64_t table_id, struct arena *arena);
-/* Reads the descriptors of all its tables, in their order, as the historical transaction sees them.
- * 42P01 if a table does not exist then, or if a feed without a name would find another table under
- * that table's name. CONFLICT if they have been collected. */
+/* Reads the descriptors of the feed's tables, in order, as the historical transaction sees them.
+ * Fails with 42P01 (undefined table) if a table did not exist then, or if an unnamed feed would
+ * find another table under that name. CONFLICT: the descriptors have been garbage collected. */
 enum status feed_read_descriptors(const struct feed_definition *feed, struct txn *txn,
                                   struct arena *arena, struct sql_table **out,
                                   struct sql_error *error) MUST_CHECK;
 
-/* 42501 unless the session may now read all its tables. */
+/* Fails with 42501 (insufficient privilege) unless the session may now read all the feed's
+ * tables. */
 enum status feed_check_access(struct sql_context *context, const struct feed_definition *feed,
                               struct sql_error *error) MUST_CHECK;
 
-/* These use the session's transaction. */
+/* Returns the name of the feed's GC hold in the session's database, in the arena. */
 const char *feed_hold_name(const struct sql_context *context, const char *name,
                            struct arena *arena);
-/* NOT_FOUND, with 42704, if there is no such feed. */
+/* Both use the session's transaction. feed_load reads a named feed, and returns NOT_FOUND with
+ * 42704 (undefined object) if there is none. feed_store creates or replaces one. */
 enum status feed_load(struct sql_context *context, const char *name, struct arena *arena,
                       struct feed_definition *out, struct sql_error *error) MUST_CHECK;
 enum status feed_store(struct sql_context *context, const char *name,

@@ -22,7 +22,8 @@ void feed_encoder_init(struct feed_encoder *encoder, struct arena *arena, const 
 /* Both append one message without a line break, and use `scratch` for temporary values. */
 void feed_encode_reset(const struct feed_encoder *encoder, hlc_timestamp timestamp,
                        struct arena *scratch, struct buf *out);
-/* `value` NULL: a deletion. Fails with XX001 or 53200; may suspend at the pace of `scratch`. */
+/* A NULL `value` is a deletion. Fails if the stored row is corrupt (XX001) or the memory budget is
+ * exceeded (53200). May suspend, to let other coroutines run. */
 enum status feed_encode_change(struct feed_encoder *encoder, struct slice key,
                                const struct slice *value, hlc_timestamp timestamp,
                                struct arena *scratch, struct buf *out,

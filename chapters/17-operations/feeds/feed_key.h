@@ -8,8 +8,9 @@
 #include "row_codec.h"
 #include "sql_registry.h"
 
-/* Reads one key column and appends its value. On malformed bytes the reader fails, and the output
- * is undefined. Fails with 53200; may suspend at the pace of `scratch`. */
+/* Reads one key column and appends its value. On malformed bytes `key` enters its failed state, and
+ * the output is undefined. Fails with 53200 if the memory budget is exceeded. May suspend, to let
+ * other coroutines run. */
 enum status feed_key_put_column(struct reader *key, enum sql_type type,
                                 const struct sql_clock *clock, struct arena *scratch,
                                 struct buf *out, struct sql_error *error) MUST_CHECK;

@@ -13,7 +13,8 @@ struct feed_options {
     uint64_t max_rows, wait_ns, ttl_ns;
 };
 
-/* An option that is absent or NULL gets its default. Errors are of class 22. May suspend. */
+/* Fills in *out. An option that is absent or NULL gets its default. An invalid value is an error of
+ * class 22 (data exception). May suspend. */
 enum status feed_options_evaluate(struct sql_context *context,
                                   const struct sql_execution_request *request, struct arena *arena,
                                   struct feed_options *out, struct sql_error *error) MUST_CHECK;

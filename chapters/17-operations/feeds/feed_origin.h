@@ -17,8 +17,9 @@
 #define FEED_RECOVERY_KEY SQL_CATALOG_KEY(KEY_RESTORE, 1)
 #define FEED_ORIGIN_END SQL_CATALOG_PREFIX(KEY_RESTORE + 1)
 
-/* Replaces a cursor from another history with an initial scan, at `until` or else now. 72000 if
- * `until` belongs to that history too, or if the cursor's versions have been collected. */
+/* If the cursor predates a restore or a recovery, replaces it with an initial scan, at `until` or
+ * else now. Fails with 72000 (snapshot too old) if `until` predates that event too, or if the
+ * cursor's versions have been garbage collected. */
 enum status feed_origin_check(struct sql_context *context, struct feed_cursor *cursor,
                               hlc_timestamp until, struct arena *arena,
                               struct sql_error *error) MUST_CHECK;

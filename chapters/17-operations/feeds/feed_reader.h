@@ -14,7 +14,8 @@ struct feed_reader {
     struct budget *memory;
     const struct feed_definition *feed;
     struct feed_cursor cursor;
-    uint64_t max_messages, max_bytes; /* it stops inside an interval at either */
+    /* Reaching either limit stops the reader, even inside an interval. */
+    uint64_t max_messages, max_bytes;
     /* Delivers a message, which it may modify. May suspend. */
     enum status (*emit)(struct sql_context *context, struct buf *message, struct sql_error *error);
 
@@ -24,14 +25,15 @@ struct feed_reader {
 };
 
 /* Emits the rest of the current interval, or else a new one that ends at `target` or at an earlier
- * schema change. Afterwards cursor.upto is 0 unless a limit was reached. 72000 if changes have been
- * collected, 42P01 if a table does not exist in the interval. */
+ * schema change. Afterwards cursor.upto is 0 unless a limit was reached. Fails if changes have been
+ * garbage collected (72000), or a table does not exist in the interval (42P01). */
 enum status feed_reader_advance(struct feed_reader *reader, hlc_timestamp target,
                                 struct sql_error *error) MUST_CHECK;
 /* Emits the resolved timestamp, or the token for continuing an unfinished interval. */
 enum status feed_reader_checkpoint(struct feed_reader *reader, struct sql_error *error) MUST_CHECK;
 void feed_reader_deinit(struct feed_reader *reader);
-/* Sets 72000: the changes after `position` have been collected. */
+/* Sets and returns the error 72000 (snapshot too old): the changes after `position` have been
+ * garbage collected. */
 enum status feed_too_old(hlc_timestamp position, struct sql_error *error) MUST_CHECK;
 
 #endif

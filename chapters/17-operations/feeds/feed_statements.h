@@ -12,7 +12,8 @@
 
 #include "sql_session.h"
 
-/* For sql_server_options.execute_feed. 0A000 below feature level 1. */
+/* Executes one statement; for sql_server_options.execute_feed. Fails with 0A000 (feature not
+ * supported) below feature level 1. */
 enum status feed_execute(struct sql_session *session, const struct sql_execution_request *request,
                          struct arena *arena, char *tag, struct sql_error *error) MUST_CHECK;
 

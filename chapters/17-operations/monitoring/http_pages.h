@@ -44,7 +44,7 @@ struct http_pages_options {
 /* Adds the pages as the server's default service. */
 void http_pages_init(struct http_pages *pages, struct http_server *server,
                      const struct http_pages_options *options);
-/* Copied. More than HTTP_MAX_PAGES is an assert. */
+/* Adds a copy of the page. Adding more than HTTP_MAX_PAGES fails an assertion. */
 void http_pages_add(struct http_pages *pages, const struct http_page *page);
 
 #endif

@@ -28,7 +28,8 @@ struct quic_options {
 
 /* False unless the program was built with `make QUIC=1`. */
 bool quic_is_built_in(void);
-/* IN_USE or IO: cannot listen. UNSUPPORTED: it is not built in, or the env has no datagrams. */
+/* Starts the transport. IN_USE or IO: the UDP port cannot be opened. UNSUPPORTED: QUIC is not built
+ * in, or the env has no datagrams. */
 enum status quic_open(const struct quic_options *options, struct quic **out,
                       struct error *error) MUST_CHECK;
 /* Appends the gauge of links by peer and transport. NULL appends nothing. */

@@ -88,7 +88,8 @@ struct quic {
 
 /* quic_socket.c */
 BIO_METHOD *quic_bio_method_new(void);
-/* The socket takes over `ssl` on success. Of `options`, on_ready and arg are the step. */
+/* Takes ownership of `ssl` on success. options.on_ready and options.arg are the function that runs
+ * one step, and its argument. */
 enum status quic_socket_open(struct quic_socket *socket, struct quic *quic, SSL *ssl,
                              struct datagram_options options, struct error *error) MUST_CHECK;
 void quic_socket_close(struct quic_socket *socket);
@@ -99,7 +100,7 @@ void quic_socket_tick(struct quic_socket *socket);
 void quic_socket_flush(struct quic_socket *socket);
 
 /* quic_connection.c */
-/* Applies the current certificates. `host` is NULL at the server. */
+/* Applies the endpoint's current certificates to `ssl`. `host` is NULL at the server. */
 void quic_use_certificates(const struct quic *quic, SSL *ssl, const char *host);
 /* Takes over a reference to `ssl`. */
 struct quic_connection *quic_connection_new(struct quic_socket *socket, SSL *ssl, const char *host,
@@ -109,17 +110,18 @@ void quic_connection_end(struct quic_connection *connection, enum status status,
                          const char *reason);
 void quic_connection_send(struct quic_connection *connection);
 void quic_connection_receive(struct quic_connection *connection);
-/* Ends its streams and tells the peer. */
+/* Ends the connection's streams and tells the peer. */
 void quic_connection_free(struct quic_connection *connection);
 
 /* quic_stream.c */
 struct quic_stream *quic_stream_new(struct env *env);
-/* Makes it run over `ssl`, which it takes over. The caller then calls stream_opened. */
+/* Runs the stream over `ssl`, and takes ownership of `ssl`. The caller then calls stream_opened. */
 void quic_stream_attach(struct quic_stream *stream, struct quic_connection *connection, SSL *ssl);
 /* These two may release the stream. */
 void quic_stream_send(struct quic_stream *stream);
 void quic_stream_receive(struct quic_stream *stream);
-/* Leaves its list and its transport. If the owner still has it, it ends with this status. */
+/* Detaches the stream from its list and its transport. If the owner has not closed the stream, it
+ * ends with this status. */
 void quic_stream_release(struct quic_stream *stream, enum status status);
 
 /* quic_fallback.c */

@@ -17,11 +17,11 @@
 struct closer;
 
 struct closer *closer_new(struct env *env, struct metrics *metrics);
-/* For each new store. */
+/* Registers the three commands. Call it for each new store. */
 void closer_register(struct closer *closer, struct store *store);
-/* Once, before any command is executed. */
+/* Gives the closer the node's ranges. Call it once, before any command is executed. */
 void closer_attach(struct closer *closer, struct ranges *ranges);
-/* After the ranges, in the same step. NULL is fine. */
+/* Call it after ranges_free, in the same step of the event loop. Accepts NULL. */
 void closer_free(struct closer *closer);
 
 #endif

@@ -19,12 +19,14 @@ struct election_timeout {
     struct counter *gauge;
 };
 
-/* Before any group receives a message. `base_ns` is the set's own timeout; 0: Raft's default. */
+/* Applies the timeout stored in the log. Call it before any group receives a message. `base_ns` is
+ * the replica set's timeout without any extension; 0 means Raft's default. */
 void election_timeout_start(struct election_timeout *timeout, uint64_t base_ns,
                             struct metrics *metrics);
-/* Begins a change, or continues one that had to wait for feature level 1. */
+/* Begins to change the timeout to `setting_ms`, or continues a change that had to wait for feature
+ * level 1. */
 void election_timeout_set(struct election_timeout *timeout, uint32_t setting_ms);
-/* Fine on one that is zero-filled. */
+/* Stops the timer of a change in progress. Accepts a zero-filled struct. */
 void election_timeout_stop(struct election_timeout *timeout);
 
 #endif

@@ -21,9 +21,11 @@ struct follower_routing {
     struct range_demand *demands;
 };
 
-/* For kv_router_options.nearest, with the struct as its argument. */
+/* For kv_router_options.nearest; `arg` is the follower_routing. Returns the ID of the node that
+ * should serve the read, or 0 for the leader. */
 uint64_t follower_routing_choose(void *arg, const struct kv_route *route, struct slice key);
-/* After the kv, in the same step. Fine on one that is zero-filled. */
+/* Frees the CLOSE_DEMAND calls without cancelling them. So free `kv` first, which ends those calls,
+ * and call this in the same step of the event loop. Accepts a zero-filled struct. */
 void follower_routing_deinit(struct follower_routing *routing);
 
 #endif

@@ -17,12 +17,13 @@ enum { SIMULATED_NETWORK_BYTES_MAX = 16 * 1024 };
 
 struct simulated_network;
 
-/* From now on env_dial follows the rules. `path` is borrowed. INVALID, with the line's number;
- * TOO_LARGE, NOT_FOUND, IO. */
+/* From now on env_dial follows the file's rules. `path` is borrowed. INVALID: a line is malformed,
+ * and the message has its number. TOO_LARGE: the file exceeds SIMULATED_NETWORK_BYTES_MAX.
+ * NOT_FOUND or IO: it cannot be read. */
 enum status simulated_network_install(struct env *env, const char *path, uint16_t own_port,
                                       struct simulated_network **out,
                                       struct error *error) MUST_CHECK;
-/* After all streams were closed. NULL is fine. */
+/* Call it after all streams have been closed. Accepts NULL. */
 void simulated_network_remove(struct simulated_network *network);
 
 #endif

@@ -1,11 +1,12 @@
-/* timeout_core.h - changes a node's election timeout without breaking a promise.
+/* timeout_core.h - changes a node's election timeout without invalidating a leader's lease.
  *
- * A leader's lease rests on its followers' promises not to vote, and each reply says how long its
- * promise lasts (raft_extension). So nodes need not agree on the timeout. Each only has to keep its
- * own word. Times in milliseconds count what is added to the base timeout.
+ * A lease relies on each follower's promise not to vote for a certain time, which the follower
+ * states in its replies (raft_extension). So nodes need not agree on the timeout; each only has to
+ * wait as long as it has promised. Fields in milliseconds are extensions of the base timeout.
  *
  * Invariants, after those of closed_core.h
- *  5. A node promises no more than it would observe after a crash.
+ *  5. A node promises a longer timeout only once that timeout is durable, so that the node keeps
+ *     the promise after a crash.
  *  6. A node shortens its timeout only when all longer promises have expired.
  *
  * Pure. */
@@ -21,9 +22,9 @@ struct timeout_change {
     uint64_t promises_end_ns; /* promises above current.promised_ms have expired by then */
 };
 
-/* Moves both fields of `current` to the target, each as soon as that is safe. `durable_ms` is a
- * timeout that the node would at least restart with. The caller stores current.timeout_ms, and
- * calls again until both have arrived. */
+/* Moves current.timeout_ms and current.promised_ms to target_ms, each as soon as that is safe.
+ * `durable_ms` is the least extension with which the node would restart after a crash. The caller
+ * stores current.timeout_ms, and calls again until both fields equal the target. */
 void timeout_change_advance(struct timeout_change *change, uint32_t durable_ms, uint64_t now_ns);
 
 #endif

@@ -31,8 +31,9 @@ void authenticator_free(struct authenticator *authenticator);
  * malformed or have expired. */
 enum status authenticator_read(struct authenticator *authenticator, const struct stream *stream,
                                struct slice authorization, struct credentials *out) MUST_CHECK;
-/* OK; WOULD_BLOCK; UNSUPPORTED: no TLS; INVALID: wrong credentials; BUSY: too many logins or
- * failures; UNAVAILABLE: the roles cannot be read. */
+/* Checks the credentials, and on OK fills in *out. WOULD_BLOCK: call again after `on_verdict`.
+ * UNSUPPORTED: the stream has no TLS. INVALID: the credentials are wrong. BUSY: there are too many
+ * logins or failures. UNAVAILABLE: the roles cannot be read. */
 enum status authenticator_check(struct authenticator *authenticator, const struct stream *stream,
                                 const struct credentials *credentials,
                                 struct identity *out) MUST_CHECK;

@@ -37,7 +37,8 @@ struct certificate_request {
     bool replace;             /* ignored for a CA, whose loss would orphan every certificate */
 };
 
-/* EXISTS: a file would be replaced. INVALID: a bad name, or no usable CA. IO. */
+/* Writes a new key and its certificate. EXISTS: a file would be replaced. INVALID: a name is bad,
+ * or there is no usable CA. IO: a file could not be written. */
 enum status certificate_create(const struct certificate_request *request,
                                struct error *error) MUST_CHECK;
 

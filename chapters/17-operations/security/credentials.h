@@ -31,7 +31,7 @@ bool credentials_parse(struct slice authorization, struct credentials *out) MUST
 /* Appends the token, followed by a NUL that `out->len` does not count. */
 void token_create(const char *user, struct scram_key client_key, uint64_t expires_s,
                   struct buf *out);
-/* Does not check the expiry time. */
+/* Whether the token's proof matches the role's verifier. Does not check the expiry time. */
 bool token_verify(const struct credentials *token, const struct scram_verifier *verifier);
 
 #endif

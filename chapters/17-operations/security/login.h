@@ -36,21 +36,25 @@ struct login_attempt {
     const char *method; /* for the log */
 };
 
-/* Succeeds for unknown users too. UNAVAILABLE if the catalog cannot be read. */
+/* Looks up the user's role; an unknown user gets a role without rights. UNAVAILABLE: the catalog
+ * cannot be read. */
 enum status login_find_role(struct login_service *service, const char *user,
                             struct login_role *out) MUST_CHECK;
-/* Waits until the throttle admits the attempt. BUSY after five seconds; CANCELLED. */
+/* Waits until the throttle admits the attempt. BUSY: it has not within five seconds. CANCELLED: the
+ * coroutine was cancelled. */
 enum status login_await_turn(struct login_service *service,
                              const struct login_attempt *attempt) MUST_CHECK;
-/* The verdict, in its turn: OK if the client has proved its identity and the role may log in.
- * Otherwise INVALID, after a log line and a delay, or an error of login_await_turn. */
+/* Calls login_await_turn, and passes on its errors. Then returns OK if the client has `proved` its
+ * identity and the role may log in. Otherwise logs the failure, waits out the throttle's delay and
+ * returns INVALID. */
 enum status login_conclude(struct login_service *service, const struct login_attempt *attempt,
                            const struct login_role *role, bool proved) MUST_CHECK;
 /* Counts and logs a failure. Does not suspend. */
 void login_report(struct login_service *service, const struct login_attempt *attempt,
                   const char *reason);
 
-/* scram_derive on a lane, with the salt in *verifier. CANCELLED. */
+/* Runs scram_derive on a worker thread, with the salt in *verifier. CANCELLED: the coroutine was
+ * cancelled while it waited. */
 enum status login_derive(struct env *env, struct slice password, struct scram_verifier *verifier,
                          struct scram_key *client_key) MUST_CHECK;
 /* For sql_server_options.derive_verifier; the argument is the env. Draws a new salt. */

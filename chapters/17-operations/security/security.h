@@ -21,16 +21,18 @@ struct security_options {
     const char *host;      /* that others dial to reach this node; copied */
 };
 
-/* INVALID: a file is missing, or the certificate has the wrong name, CA or dates. */
+/* Loads the certificates and turns on TLS. INVALID: a file is missing, or the certificate has the
+ * wrong name, CA or dates. */
 enum status security_open(const struct security_options *options, struct security **out,
                           struct error *error) MUST_CHECK;
 /* Reads the files again, for new connections. If they are unusable, the old certificates stay in
  * use. Logs the outcome. */
 void security_reload(struct security *security);
-/* For another transport that uses the same certificates. */
+/* Returns the node's TLS endpoint, for another transport that uses the same certificates. */
 struct tls_endpoint *security_endpoint(struct security *security);
 
-/* Each is called at most once. */
+/* These put authentication in front of the SQL server and the HTTP pages. Call each at most
+ * once. */
 void security_guard_sql(struct security *security, struct pg_server_options *options);
 void security_guard_pages(struct security *security, struct http_pages *http);
 /* Returns the service that transports must serve instead. */
@@ -39,7 +41,8 @@ const struct grpc_service *security_guard_service(struct security *security,
 
 /* Completes the options of the SQL server. An insecure node can set passwords too. */
 void security_configure_roles(const struct security *security, struct sql_server_options *options);
-/* Until this call, only the built-in certificates are accepted. */
+/* Lets logins look up roles in this SQL server. Until then, only the certificates of nodes, the
+ * administrator and pg_monitor are accepted. */
 void security_attach(struct security *security, struct sql_server *sql, uint64_t cluster_id);
 /* Call it after the guarded servers are freed, and before the SQL server is. */
 void security_detach(struct security *security);

@@ -27,10 +27,10 @@ struct tls_files {
     const char *ca, *certificate, *key;
 };
 
-/* Reads the files. INVALID, with the name of the one that is missing or wrong. */
+/* Reads the files. INVALID: one is missing or unusable, and the message names it. */
 enum status tls_context_load(const struct tls_files *files, struct tls_context **out,
                              struct error *error) MUST_CHECK;
-/* Its sessions stay valid. NULL is fine. */
+/* The context's sessions stay valid. Accepts NULL. */
 void tls_context_free(struct tls_context *context);
 /* INVALID, with the reason, unless peers with the same CA would accept the context's certificate as
  * that of a node at `host`, in both directions. *expires_s is the earliest expiry in its chain.

@@ -30,11 +30,12 @@ struct work {
 /* Call it once, before a node starts. With `saturated`, three nodes spread their leaders at once,
  * as they do after ten seconds of saturation, which would take too long to simulate. */
 void meter_init(struct sim *sim, bool saturated);
-/* Until it is called, work is free. */
+/* Sets the time that one unit of this kind of work takes. Until then, such work is free. */
 void meter_set_price(enum work_kind kind, double price_ns);
 /* Like sim_run, but nodes are charged for their work. Machines without a node are not. */
 void meter_run(uint64_t duration_ns);
-/* What a turn sends leaves at its start, so a client can have its answer before this is false. */
+/* Whether the machine is still paying for earlier work. Messages leave at the start of a turn, so a
+ * client can have its answer while the machine is still busy. */
 bool meter_is_busy(uint64_t machine);
 /* What the machine has been charged for since the previous call. */
 struct work meter_take(uint64_t machine);

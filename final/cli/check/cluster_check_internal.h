@@ -28,7 +28,7 @@ struct check_call {
 };
 
 /* cluster_check_calls.c */
-/* NULL: the node is unknown. */
+/* Returns the connection to that node, or NULL if the node is unknown. */
 struct rpc_client *check_client(void *check, uint64_t node_id);
 enum status check_call(struct check *check, uint64_t node_id, struct check_call *call,
                        struct error *error) MUST_CHECK;
@@ -42,7 +42,8 @@ void check_report_progress(const struct check *check);
 const char *check_printable(struct slice text, struct arena *arena);
 const char *check_key_text(struct slice key, struct arena *arena);
 
-/* cluster_check_replicas.c. False: some range has no quorum. */
+/* cluster_check_replicas.c. Compares the replicas of every range. Returns false if some range has
+ * no quorum. */
 bool check_replicas(struct check *check);
 
 /* cluster_check_indexes.c */

@@ -5,17 +5,19 @@
 
 #include "cli_connection.h"
 
-/* OK: it does. Otherwise UNAVAILABLE, with the reason in `error`, which may be NULL. It may ask
- * that node, and so take a few seconds. */
+/* Returns OK if the node at `port` belongs to the cluster. Otherwise returns UNAVAILABLE, with the
+ * reason in `error`, which may be NULL. May contact the node, and so take a few seconds. */
 enum status cli_admit(struct cli_connection *connection, unsigned port,
                       struct error *error) MUST_CHECK;
-/* The command has reached this cluster. From now on, the nodes of any other are refused. */
+/* Records that the command has reached this cluster. From now on, nodes of other clusters are
+ * refused. */
 void cli_admit_cluster(struct cli_connection *connection, uint64_t cluster_id);
-/* The same for the cluster at this port, after a connection that does not tell its ID. False if
- * it is another than the one reached before; at a port that the user named, it replaces that. */
+/* Like cli_admit_cluster, after a connection whose protocol does not report the cluster's ID: asks
+ * the node at `port` for the ID. Returns false if that is not the cluster reached before. At a port
+ * that the user named, the new cluster replaces the earlier one instead. */
 bool cli_admit_cluster_at(struct cli_connection *connection, unsigned port);
-/* Whether `address` is that of --host and `port`. `node` has listed it, when asked at
- * `asked_port`. */
+/* Whether a member's `address` names the host of --host and `port`. `node` is the status that
+ * listed the address, and `asked_port` is the port at which that status was requested. */
 bool cli_address_is_of(const struct cli_target *target, unsigned port, const char *address,
                        const NodeStatus *node, unsigned asked_port);
 

@@ -25,7 +25,8 @@ struct cli_connection {
     bool has_warned;
 };
 
-/* `certs` and `user` may be NULL. NULL after a line on stderr: the credentials are unusable. */
+/* `certs` and `user` may be NULL. If the credentials are unusable, prints the reason on standard
+ * error and returns NULL. */
 struct cli_connection *cli_connection_open(const struct cli_target *target, const char *certs,
                                            const char *user);
 /* For nodes that the command itself starts, without TLS. */
@@ -52,7 +53,7 @@ struct cli_reply {
     struct rpc_identity peer; /* zero if no connection was made */
 };
 
-/* Calls the first candidate that is up and has a majority behind it. */
+/* Calls the first of target.candidates that is up and can reach a majority of its cluster. */
 enum status cli_call_any(struct cli_connection *connection, const struct cli_request *request,
                          struct cli_reply *reply) MUST_CHECK;
 /* Calls only the node that the flags name, or of a list, the first that answers. */
@@ -82,14 +83,16 @@ struct cli_sql_login {
     const struct sql_client_handler *handler; /* hears notices and parameters; may be NULL */
     void *arg;
 };
-/* Opens a session, which the caller closes. Its failures go to `error` instead. */
+/* Opens a SQL session, which the caller closes. Reports a failure in `error`, not in
+ * connection->error. */
 enum status cli_connect_sql(struct cli_connection *connection, const struct cli_endpoint *node,
                             const struct cli_sql_login *login, struct sql_client **out,
                             struct error *error) MUST_CHECK;
 /* False, after a line on stderr, unless the cluster has the database that --data names. */
 bool cli_has_database(struct cli_connection *connection, const char *name);
 
-/* A client of libcairn, which borrows the connection. NULL after a line on stderr. */
+/* Returns a libcairn client, which borrows the connection, or NULL after a message on standard
+ * error. */
 struct cairn *cli_connect_kv(struct cli_connection *connection);
 
 #endif

@@ -24,7 +24,7 @@ bool cli_endpoints_are_valid(const char *list);
 void cli_endpoints_expand(const char *host, uint16_t port, unsigned count,
                           struct cli_endpoints *out);
 struct cli_endpoint cli_endpoint_of(const char *host, unsigned port);
-/* Of a member's address, HOST:PORT. False if it is malformed. */
+/* Parses a member's address, HOST:PORT. Returns false if it is malformed. */
 bool cli_endpoint_parse(const char *address, struct cli_endpoint *out);
 
 #endif

@@ -24,8 +24,9 @@ struct cli_credentials {
     char typed_password[CREDENTIALS_PASSWORD_MAX + 1];
 };
 
-/* Makes them the default of the process, and may ask for a password. `certs` and `user` may be
- * NULL. The struct must not move, and is to be freed after a failure too. */
+/* Loads the credentials and makes them the default of the process. May ask for a password. `certs`
+ * and `user` may be NULL. The struct must not move, and needs cli_credentials_deinit even after a
+ * failure. */
 bool cli_credentials_init(struct cli_credentials *credentials, const char *certs, const char *user);
 void cli_credentials_deinit(struct cli_credentials *credentials);
 

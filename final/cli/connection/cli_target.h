@@ -10,10 +10,10 @@
 
 /* What a command works on. */
 enum cli_scope {
-    CLI_NODE,         /* the one that --host and --port name */
+    CLI_NODE,         /* the node that --host and --port name */
     CLI_ANY_OF_NODES, /* likewise, and it fails over while it runs */
-    CLI_NEW_NODES,    /* those that it starts in --dir */
-    CLI_LOCAL_NODES,  /* those that are there */
+    CLI_NEW_NODES,    /* the nodes that it starts in --dir */
+    CLI_LOCAL_NODES,  /* the nodes that exist in --dir */
     CLI_LOCAL_FILES,  /* their process IDs and logs, without credentials */
     CLI_CERTIFICATES,
     CLI_NO_CLUSTER /* other files, or temporary nodes of its own */
@@ -28,13 +28,14 @@ struct cli_target_flags {
     unsigned nodes;
 };
 
-/* Which of its ports a command may use. */
+/* Which of the candidate ports a command may use. */
 enum cli_reach {
     CLI_REACH_ALL,          /* --nodes or a list of hosts says that they form one cluster */
-    CLI_REACH_DIR,          /* those of the nodes that run in --dir */
-    CLI_REACH_SAME_CLUSTER, /* the first, and those that are known to share its cluster */
-    /* No flag names a cluster, and no node of the default directory is seen to run. That supplies
-     * only the port; the cluster that first answers there is the only one from then on. */
+    CLI_REACH_DIR,          /* the ports of the nodes that run in --dir */
+    CLI_REACH_SAME_CLUSTER, /* the first port, and those known to belong to its cluster */
+    /* No flag names a cluster, and no node of the default directory is known to be running. The
+     * directory supplies only the port, and the command stays with the first cluster that answers
+     * there. */
     CLI_REACH_FIRST_CLUSTER
 };
 
@@ -42,14 +43,14 @@ struct cli_target {
     const char *host;
     uint16_t port;
     struct cli_endpoints candidates; /* in the order in which they are tried */
-    size_t known_count;              /* the first so many are known to form one cluster */
+    size_t known_count;              /* this many candidates, from the first, form one cluster */
     enum cli_reach reach;
     struct cli_dir dir;
     bool is_in_dir; /* host and port are those of a node in `dir` */
 };
 
-/* Takes what the flags leave open from the directory. False, after a line on stderr, if the command
- * would reach another cluster than was meant. */
+/* Builds the target from the flags, with defaults from the cluster's directory. Returns false,
+ * after a message on standard error, if the command would reach another cluster than was meant. */
 bool cli_target_parse(const struct cli_target_flags *flags, enum cli_scope scope,
                       struct cli_target *out);
 

@@ -4,6 +4,9 @@
 
 #include "env.h"
 
+/* Handles one authentication request of the server, and sends the response. *state is NULL at
+ * first; if it has been set, free it with sql_client_scram_end. INVALID: a password is required but
+ * NULL, or the server failed the exchange. */
 enum status sql_client_scram_respond(void **state, struct stream *stream, const char *password,
                                      struct slice request, struct error *error) MUST_CHECK;
 void sql_client_scram_end(void *state);

@@ -4,11 +4,11 @@
 
 #include "cli_records.h"
 
-/* Writes its path, of up to CERTIFICATE_PATH_MAX bytes. Returns whether it exists, even as a
- * dangling link. */
+/* Writes the path of DIR/certs to `path`, which has room for CERTIFICATE_PATH_MAX bytes. Returns
+ * whether DIR/certs exists, even as a dangling link. */
 bool cli_local_certs_find(const struct cli_dir *dir, char *path);
-/* Makes it a link to `certs`, or if that is NULL, a directory with whatever certificates are still
- * missing. False after a line on stderr. */
+/* Makes DIR/certs a link to `certs`. If `certs` is NULL, makes it a directory and creates the
+ * certificates that are missing. Returns false after a message on standard error. */
 bool cli_local_certs_prepare(const struct cli_dir *dir, const char *certs);
 /* Prints a psql command that connects to the cluster as the administrator. */
 void cli_local_certs_print_psql(const struct cli_dir *dir, const char *certs);

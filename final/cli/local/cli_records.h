@@ -42,9 +42,9 @@ struct cli_shape {
     bool is_old; /* an older release wrote it last */
 };
 
-/* False: no cluster was started there. */
+/* Reads DIR/cluster. Returns false if no cluster was started in the directory. */
 bool cli_shape_read(const struct cli_dir *dir, struct cli_shape *out);
-/* False after a line on stderr. */
+/* Writes DIR/cluster. Returns false after a message on standard error. */
 bool cli_shape_write(const struct cli_dir *dir, const struct cli_shape *shape);
 unsigned cli_shape_gateways(const struct cli_shape *shape);
 
@@ -54,27 +54,30 @@ bool cli_file_replace(const char *path, const struct buf *text);
 
 /* False, after a line on stderr, if Cairn did not write DIR/`name` (user_path_check_file). */
 bool cli_file_may_replace(const struct cli_dir *dir, const char *name, const char *pattern);
-/* The same for all of the files above. */
+/* Like cli_file_may_replace, for all the files listed at the top of this header. */
 bool cli_records_may_replace(const struct cli_dir *dir, unsigned node);
 
-/* Returns `out`, which has room for CLI_PATH_BYTES. */
+/* Writes the path of the node's file with this suffix, such as ".pid", to `out`, which has room for
+ * CLI_PATH_BYTES. Returns `out`. */
 char *cli_record_path(const struct cli_dir *dir, unsigned node, const char *suffix, char *out);
-/* 0: there is no such file, or no number in it. */
+/* Returns the number in the node's file with this suffix; 0 if there is no such file or number. */
 long cli_record_read(const struct cli_dir *dir, unsigned node, const char *suffix);
-/* The number 0 deletes the file. False after a line on stderr. */
+/* Writes the number to that file; 0 deletes the file. Returns false after a message on standard
+ * error. */
 bool cli_record_write(const struct cli_dir *dir, unsigned node, const char *suffix, long number);
 
-/* "--name=value" or "--name", in place of any other of that name. */
+/* Adds `flag`, which is "--name=value" or "--name", and replaces any flag of the same name. */
 void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 /* Whether there is a flag with the name of `flag`. */
 bool cli_node_flags_have(const struct cli_node_flags *flags, const char *flag);
-/* Lays the flags of `given` over `flags`. */
+/* Adds the flags of `given` to `flags`, replacing those of the same name. */
 void cli_node_flags_merge(struct cli_node_flags *flags, const struct cli_node_flags *given);
 /* Reads nk.flags. Without that file, `flags` is left as it is. */
 void cli_node_flags_recall(const struct cli_dir *dir, unsigned node, struct cli_node_flags *flags);
-/* Deletes these records of nodes 1 to `nodes`, so that the flags in DIR/cluster apply. */
+/* Deletes the recorded flags of nodes 1 to `nodes`, so that the flags in DIR/cluster apply. */
 void cli_node_flags_forget(const struct cli_dir *dir, unsigned nodes);
-/* A failure is only reported: the node can run without this record. */
+/* Writes the flags to the node's file with this suffix. A failure is only reported, because the
+ * node can run without the file. */
 void cli_node_flags_record(const struct cli_dir *dir, unsigned node, const char *suffix,
                            const struct cli_node_flags *flags);
 

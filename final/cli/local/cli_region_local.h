@@ -19,7 +19,7 @@ struct cli_regions {
  * no cluster yet. False after a line on stderr. */
 bool cli_regions_prepare(const struct cli_dir *dir, const char *list, unsigned round_trip_ms,
                          bool is_new);
-/* False: the cluster has no simulated regions. */
+/* Reads DIR/regions. Returns false if the cluster has no simulated regions. */
 bool cli_regions_load(const struct cli_dir *dir, struct cli_regions *out);
 /* In the child that becomes the node: stores up to CLI_REGION_FLAGS_MAX flags for cairnd. */
 void cli_regions_add_flags(const struct cli_dir *dir, unsigned node, char **argv);

@@ -43,12 +43,13 @@ struct migrate_source {
     const struct migrate_node *gateway; /* a member that has a copy */
 };
 
-/* IN_USE: an old node is running. INVALID: `old_dir` does not hold a majority of one cluster in
- * format 1. CORRUPT, IO, NO_SPACE. */
+/* Copies the old nodes' data into work_dir. IN_USE: an old node is running. INVALID: `old_dir` does
+ * not hold a majority of one cluster in format 1. CORRUPT, IO or NO_SPACE: the data cannot be read
+ * or copied. */
 enum status migrate_source_copy(struct migrate_source *source, const char *old_dir,
                                 struct error *error) MUST_CHECK;
-/* Starts `program` on every copy and waits until the gateway serves. Stop it after a failure,
- * too. */
+/* Starts `program` on every copy and waits until the gateway serves. DEADLINE: it does not serve
+ * within `wait_s`. Call migrate_source_stop even after a failure. */
 enum status migrate_source_start(struct migrate_source *source, const char *program,
                                  unsigned wait_s, struct error *error) MUST_CHECK;
 void migrate_source_stop(struct migrate_source *source);

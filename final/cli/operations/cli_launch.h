@@ -1,5 +1,5 @@
-/* cli_launch.h - waits for nodes that this command has started. Whatever fails says why on
- * stderr. */
+/* cli_launch.h - waits for nodes that this command has started. Failures are reported on standard
+ * error. */
 #ifndef CAIRN_CLI_LAUNCH_H
 #define CAIRN_CLI_LAUNCH_H
 
@@ -18,8 +18,8 @@ struct cli_endpoint cli_launch_endpoint(const struct cli_launch *launch, unsigne
 bool cli_await_serving(const struct cli_launch *launch, unsigned first, unsigned last);
 /* For a node that may be starting or stopping: waits up to ten seconds until it answers or ends. */
 void cli_await_settled(const struct cli_launch *launch, unsigned node);
-/* Asks the running nodes which of the others were removed, and records that. It waits for a
- * majority until the time is up. */
+/* Asks the running nodes which nodes were removed from the cluster, and writes their nk.removed
+ * files. Returns false if no majority answers within wait_s, or a file cannot be written. */
 bool cli_record_removals(const struct cli_launch *launch);
 
 #endif

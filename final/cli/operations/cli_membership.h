@@ -13,23 +13,26 @@ enum status cli_fetch_members(struct cli_connection *connection,
                               const Cairn__NodeSummaries **out) MUST_CHECK;
 /* NULL: there is no such node. */
 const Cairn__NodeSummary *cli_find_member(const Cairn__NodeSummaries *all, uint64_t node_id);
-/* Does not check that a region exists. Prints the new value. */
+/* Changes a cluster setting and prints the new value. Does not check that a named region exists. */
 enum status cli_change_setting(struct cli_connection *connection, const char *name,
                                const char *value) MUST_CHECK;
 
-/* BUSY: without that node some group would have no quorum, because another node is in trouble.
- * Waits a few seconds for that to pass. */
+/* Waits a few seconds until every group would keep its quorum without this node. BUSY: some group
+ * still would not, because another node is unhealthy. */
 enum status cli_await_spare(struct cli_connection *connection, uint64_t node_id) MUST_CHECK;
 /* Whether every group keeps its quorum, even if the other drained nodes are stopped too. */
 bool cli_can_be_stopped(struct cli_connection *connection, uint64_t node_id);
-/* Sets a node's membership state, and waits until it is drained or removed. */
+/* Requests a new membership state for the node, without waiting for the change to finish. */
 enum status cli_set_standing(struct cli_connection *connection, uint64_t node_id,
                              enum node_standing standing) MUST_CHECK;
+/* Waits until the node has been drained or removed, as `wish` requests. DEADLINE: that has not
+ * happened within `wait_s`; the change continues in the cluster. */
 enum status cli_await_standing(struct cli_connection *connection, uint64_t node_id,
                                enum node_standing wish, unsigned wait_s) MUST_CHECK;
 
-/* Waits for a moment when the cluster can do without the node: all other replicas are up, unless
- * `force` is set. It needs no drain if it is drained already, or if no node could take over. */
+/* Waits up to `wait_s` until the cluster can do without the node: all other replicas are up, unless
+ * `force` is set. *needs_drain is false if the node is drained already, or if no node could take
+ * over its leaderships. */
 enum status cli_await_all_up(struct cli_connection *connection, uint64_t node_id, unsigned wait_s,
                              bool force, bool *needs_drain) MUST_CHECK;
 

@@ -23,14 +23,15 @@ struct cli_survey {
     struct range_census *taking;
 };
 
-/* Free it after a failure too. */
+/* Fills in *seen, which needs cli_survey_deinit even after a failure. */
 enum status cli_survey_take(struct cli_connection *connection, struct cli_survey *seen) MUST_CHECK;
 void cli_survey_deinit(struct cli_survey *seen);
 
 /* Whether every group has a leader, and all its voters count towards "N more may fail". */
 bool cli_groups_are_healthy(struct cli_connection *connection);
-/* OK: the node can serve whatever is asked of it, and has this id (`node_id` may be NULL).
- * UNAVAILABLE, and why: not yet. */
+/* Returns OK if the node is ready for all requests, and sets *node_id unless that is NULL.
+ * UNAVAILABLE: the node is not ready, and connection->error says why. Also fails as cli_call
+ * does. */
 enum status cli_ask_health(struct cli_connection *connection, const struct cli_endpoint *node,
                            uint64_t *node_id) MUST_CHECK;
 

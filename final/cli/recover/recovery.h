@@ -44,11 +44,12 @@ struct recovery_span {
 };
 
 /* Locks and reads `count` > 0 directories, whose names are borrowed, and makes the plan. IN_USE: a
- * node is running; INVALID: they are not the directories of different nodes of one cluster;
- * UNSUPPORTED: the format; CORRUPT, IO, NO_SPACE. */
+ * node is running. INVALID: the directories are not those of different nodes of one cluster.
+ * UNSUPPORTED: this binary cannot read their format. CORRUPT, IO or NO_SPACE: one cannot be opened
+ * or read. */
 enum status recovery_open(struct env *env, const char *const *dirs, size_t count,
                           struct recovery **out, struct error *error) MUST_CHECK;
-/* Work on the lanes may still report afterwards. NULL is fine. */
+/* Frees the recovery. Callbacks of background work may still run afterwards. Accepts NULL. */
 void recovery_close(struct recovery *recovery);
 
 /* In key order; valid until recovery_close. */
@@ -56,14 +57,15 @@ const struct recovery_span *recovery_spans(const struct recovery *recovery, size
 /* The engine kind of the first survivor, and so of the new directory. */
 const char *recovery_engine(const struct recovery *recovery);
 
-/* Dials every node whose address a survivor has recorded, on a loop of its own and for a few
- * seconds. IN_USE: one answers, and is not known to be of another cluster. */
+/* Dials every node whose address a survivor has recorded, on an event loop of its own and for a few
+ * seconds. IN_USE: a node answers, and is not known to belong to another cluster. */
 enum status recovery_probe(const struct recovery *recovery, struct error *error) MUST_CHECK;
 
-/* NOT_FOUND: the plan cannot be carried out, because a part of the catalog is lost. */
+/* Checks that the plan can be carried out. NOT_FOUND: a part of the catalog is lost. */
 enum status recovery_check(const struct recovery *recovery, struct error *error) MUST_CHECK;
 /* Writes the new directory and fences the survivors. Lost spans become empty ranges. EXISTS: `dir`
- * is not empty; NOT_FOUND: as above; CORRUPT, IO, NO_SPACE. */
+ * is not empty. NOT_FOUND: a part of the catalog is lost. CORRUPT, IO or NO_SPACE: the data cannot
+ * be read or written. */
 enum status recovery_write(struct recovery *recovery, const char *dir, uint64_t *node_id,
                            struct error *error) MUST_CHECK;
 

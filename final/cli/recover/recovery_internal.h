@@ -28,7 +28,7 @@ struct survivor {
     struct arena arena; /* of the replicas */
     struct surviving_replica *replicas;
     struct group_map by_id;
-    bool went_back;       /* it is known to have lost writes that it had acknowledged */
+    bool went_back;       /* the node is known to have lost writes that it had acknowledged */
     hlc_timestamp latest; /* the largest timestamp or clock bound found */
 };
 

@@ -16,7 +16,8 @@ struct owner_guard {
     int pipe;    /* the child acts when this is closed */
 };
 
-/* Call it before any thread is started. `dirs` ends with NULL. IO: no process could be created. */
+/* Starts the child process, if one is needed. Call it before any thread is started. `dirs` ends
+ * with NULL. IO: the process could not be created. */
 enum status owner_guard_start(struct owner_guard *guard, const char *const *dirs,
                               struct error *error) MUST_CHECK;
 /* Call it when the directories are closed. Returns when the files have their owners. */

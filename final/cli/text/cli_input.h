@@ -21,11 +21,13 @@ struct cli_input {
     enum { CLI_ENDS_UNKNOWN, CLI_ENDS_LF, CLI_ENDS_CRLF, CLI_ENDS_CR } line_ends;
 };
 
-/* Replaces `line` by the next line, without its end. NOT_FOUND: the end of the file; INVALID: it is
- * not text; TOO_LARGE; IO. */
+/* Replaces `line` by the next line, without its line ending. NOT_FOUND: the file has ended.
+ * INVALID: the input is not text. TOO_LARGE: the line exceeds CLI_INPUT_BYTES_MAX. IO: the read
+ * failed. */
 enum status cli_input_line(struct cli_input *input, struct buf *line,
                            struct error *error) MUST_CHECK;
-/* Replaces `block` by the next bytes, line ends included; empty at the end of the file. IO. */
+/* Replaces `block` by the next bytes, line endings included; it is empty at the end of the file.
+ * IO: the read failed. */
 enum status cli_input_block(struct cli_input *input, struct buf *block,
                             struct error *error) MUST_CHECK;
 

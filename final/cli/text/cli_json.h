@@ -14,7 +14,7 @@ json_t *cli_json_slice(struct slice text);
 json_t *cli_json_text(const char *text);
 /* The bound of a range, as `cairn range split` takes it; null if there is none. */
 json_t *cli_json_key(struct slice key);
-/* null for 0. */
+/* Returns the ID as a JSON number, or JSON null if it is 0. */
 json_t *cli_json_id(uint64_t id);
 /* Writes the object to standard output, and frees it. */
 void cli_json_print(json_t *object);

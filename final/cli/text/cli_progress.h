@@ -12,13 +12,13 @@ void cli_progress_begin(struct env *env, const char *activity, void (*refresh)(v
                         void *arg);
 /* Replaces the activity. */
 void cli_progress_set(const char *format, ...) PRINTF_LIKE(1, 2);
-/* Erases the line, so that other output can follow. It returns when it is next redrawn. */
+/* Erases the line, so that other output can follow. The line reappears at the next redraw. */
 void cli_progress_hide(void);
 void cli_progress_end(void);
 
 /* Runs the loop for that long. */
 void cli_pause(struct env *env, uint64_t duration_ns);
-/* The same, but only until somebody sets `*done` and stops the loop. */
+/* Like cli_pause, but returns early if a callback sets `*done` and stops the loop. */
 void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
 
 #endif

@@ -27,13 +27,14 @@
 #include "ranges.h"
 #include "rpc_server.h"
 
-/* Never reused. */
+/* RPC method numbers; never reused. */
 enum { METHOD_CHECKSUM_PAUSE = 0x0950, METHOD_CHECKSUM = 0x0951 };
 
 struct checksum_service;
 
 struct checksum_service *checksum_service_new(struct ranges *ranges, struct rpc_server *server);
-/* After ranges_free and before the engine is closed, with the lanes settled. NULL is fine. */
+/* Call it after ranges_free and before closing the engine, when no work is left on the lanes.
+ * Accepts NULL. */
 void checksum_service_free(struct checksum_service *service);
 
 #endif

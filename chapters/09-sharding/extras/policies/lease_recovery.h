@@ -18,7 +18,7 @@
 
 struct lease_recovery;
 
-/* Borrows all three. */
+/* Starts the policy. The three arguments are borrowed until it is freed. */
 struct lease_recovery *lease_recovery_new(struct env *env, const struct ranges *ranges,
                                           const struct node_roster *roster);
 void lease_recovery_free(struct lease_recovery *recovery); /* NULL is fine */

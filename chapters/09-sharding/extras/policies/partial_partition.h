@@ -8,8 +8,8 @@
  * (replica_links.h). The others, and all below feature level 3, take about ten: the connection must
  * time out while gossip, which probes through third nodes, finds the node alive.
  *
- * A gateway node does not count:
- * it has no replica that could fall behind, and its clients can use another node.
+ * Links to gateway nodes are ignored: a gateway has no replica that could fall behind, and its
+ * clients can use another node.
  *
  * The new leader may have a broken link too. So the pause between a node's attempts quadruples
  * until the link has worked for half a minute. The placer hears of all broken links, and keeps
@@ -39,7 +39,7 @@ bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t
  * misses, because they share no group with this one. No-op if `watch` is NULL. */
 void partial_partition_add_links(const struct partial_partition *watch, struct arena *arena,
                                  uint64_t **nodes, size_t *count);
-/* The caller has found by other means that the link to that node is broken. NULL is fine. */
+/* Records that the caller has found the link to that node broken. No-op if `watch` is NULL. */
 void partial_partition_report(struct partial_partition *watch, uint64_t node_id);
 
 #endif

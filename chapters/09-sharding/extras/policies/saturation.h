@@ -19,11 +19,12 @@ struct saturation_sample {
 /* Zero-filled, the node is not saturated. */
 struct saturation {
     bool saturated;
-    uint64_t onset_per_s; /* the cluster's commands when that began */
-    unsigned contrary;    /* consecutive samples that speak for the other verdict */
+    uint64_t onset_per_s; /* cluster_per_s when the saturation began */
+    unsigned contrary;    /* consecutive samples that contradict `saturated` */
 };
 
-/* Call it every few seconds. The verdict changes after several samples in a row. */
+/* Updates state->saturated, which changes only after several consecutive samples contradict it.
+ * Call it every few seconds. */
 void saturation_update(struct saturation *state, const struct saturation_sample *sample);
 
 #endif

@@ -1,4 +1,4 @@
-/* urgent_elections.h - after a node's death, the ranges that requests wait for elect first.
+/* urgent_elections.h - after a node fails, ranges with waiting requests hold their elections first.
  *
  * The router and the server of commands report every call that waits for a range, and this node's
  * replica of it becomes urgent (replica_urgent.h). A node without a replica needs no message of its
@@ -13,7 +13,7 @@
 
 #include "ranges.h"
 
-/* Lasts as long as `ranges`. */
+/* Turns the policy on for the lifetime of `ranges`. */
 void urgent_elections_enable(struct ranges *ranges);
 
 #endif

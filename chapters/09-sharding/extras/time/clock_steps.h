@@ -34,14 +34,15 @@ struct clock_steps {
     size_t count;
 };
 
-/* A full list drops its oldest step, and no longer trusts the time before its first one. */
+/* Appends a step. A full list drops its oldest step; the time before the first remaining step is
+ * then no longer trusted. */
 void clock_steps_add(struct clock_steps *steps, uint64_t before_ns, uint64_t after_ns);
-/* Zero-filled if there is none. */
+/* Returns the newest step, or a zero-filled one if there is none. */
 struct clock_step clock_steps_last(const struct clock_steps *steps);
 /* Whether a period before the current one is trusted: the last step undid earlier ones. */
 bool clock_steps_cancel_out(const struct clock_steps *steps);
 
-/* Where timestamps stand at a time of the current period. */
+/* The value that timestamps have at `time_ns`, which lies in the current period. */
 uint64_t clock_steps_timestamp_ns(const struct clock_steps *steps, uint64_t time_ns);
 /* The timestamp of a time in any period. False unless a trusted period contains the time; *out is
  * then the timestamp at which the cluster's clock last showed it, or passed over it. */

@@ -33,26 +33,32 @@ struct node_roster;
 struct peers;
 struct rpc_server;
 
-/* Plugs into the group and its clock, before clock_group_open. IO, CORRUPT; free it in any case. */
+/* Starts the readings, and makes the group's clock use the cluster's time. Call it before
+ * clock_group_open. IO or CORRUPT: the stored steps cannot be read. The caller frees *out even
+ * after an error. */
 enum status cluster_time_open(struct clock_group *group, struct engine *engine, struct peers *peers,
                               struct rpc_server *server, struct cluster_time **out,
                               struct error *error) MUST_CHECK;
-/* Tells which nodes are gateways. The roster must last until the step that frees `time`. */
+/* Supplies the roster, which tells which nodes are gateways. The roster must stay valid until the
+ * step of the event loop that frees `time`. */
 void cluster_time_set_roster(struct cluster_time *time, const struct node_roster *roster);
-/* Together with the clock. NULL is fine. */
+/* Call it in the same step of the event loop that frees the clock. Accepts NULL. */
 void cluster_time_free(struct cluster_time *time);
 
 /* The functions below accept any ticket clock. If its `time` is NULL they use the wall clock. */
 
 /* The time of day, in nanoseconds since 1970. It goes back if the majority's clocks do. */
 uint64_t cluster_time_now_ns(const struct ticket_clock *tickets, struct env *env);
-/* About what the oracle would issue now, without asking it. For leases and other durations. */
+/* Estimates the timestamp that the oracle would issue now, without asking it. For leases and other
+ * durations. */
 hlc_timestamp cluster_time_timestamp(const struct ticket_clock *tickets, struct env *env);
 
-/* True until the node's first vote, for two seconds at most. It uses its wall clock meanwhile. */
+/* True until the node has first compared its clock with a majority, and for two seconds at most.
+ * Meanwhile the node uses its own wall clock. */
 bool cluster_time_is_starting(const struct ticket_clock *tickets);
-/* The timestamp of a time of day. UNAVAILABLE: the time has stepped, and this node may lack the
- * record of it. INVALID: clock_steps_convert refuses it. *out is set in any case. */
+/* Converts a time of day to a timestamp. UNAVAILABLE: the cluster's time has stepped, and this node
+ * may lack the record of that step. INVALID: no trusted period contains the time
+ * (clock_steps_convert). *out is set in any case. */
 enum status cluster_time_convert(const struct ticket_clock *tickets, uint64_t time_ns,
                                  hlc_timestamp *out) MUST_CHECK;
 /* The recorded steps; they reach a node within about a second. */

@@ -52,7 +52,7 @@ struct cluster_time {
     uint64_t steady_from_ns; /* the cluster's time since which this node has seen no step */
     uint64_t settled_ns;     /* by the monotonic clock, when the last step should be recorded */
     bool deviates;           /* our wall clock was away from the cluster's time when last read */
-    bool warned;             /* and the log says so */
+    bool warned;             /* that deviation has been logged */
 
     struct clock_steps steps;
     struct time_oracle oracle;
@@ -67,7 +67,7 @@ void time_start_round_soon(struct cluster_time *time);
 enum status time_oracle_open(struct cluster_time *time, struct error *error) MUST_CHECK;
 /* Does what the oracle's leader has to do after a vote: begins to serve, or records a step. */
 void time_oracle_advance(struct cluster_time *time);
-/* Takes committed steps, unless those that the node has are as recent. */
+/* Adopts these committed steps, unless the node's own are at least as recent. */
 void time_oracle_learn(struct cluster_time *time, const struct clock_steps *steps);
 
 #endif
