@@ -14,7 +14,7 @@ enum status cli_admit(struct cli_connection *connection, unsigned port,
 void cli_admit_cluster(struct cli_connection *connection, uint64_t cluster_id);
 /* Like cli_admit_cluster, after a connection whose protocol does not report the cluster's ID: asks
  * the node at `port` for the ID. Returns false if that is not the cluster reached before. At a port
- * that the user named, the new cluster replaces the earlier one instead. */
+ * that the user named, the new cluster then also replaces the earlier one. */
 bool cli_admit_cluster_at(struct cli_connection *connection, unsigned port);
 /* Whether a member's `address` names the host of --host and `port`. `node` is the status that
  * listed the address, and `asked_port` is the port at which that status was requested. */
