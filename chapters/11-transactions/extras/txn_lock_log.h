@@ -47,7 +47,8 @@ bool txn_log_page(struct txn *txn, unsigned flags, struct span span,
                   const Cairn__KvScanReply *page);
 /* After a locking read, raises lock_log.newest to `version`. */
 void txn_log_version(struct txn *txn, unsigned flags, hlc_timestamp version);
-/* Whether a read with these flags depends only on the key's existence, and not on its version. */
+/* Whether a read with these flags of txn_get (txn.h) depends only on the key's existence, and not
+ * on its version. */
 bool txn_ignores_version(const struct txn *txn, unsigned flags);
 void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *entry);
 void txn_log_truncate(struct txn_lock_log *log, size_t count);
@@ -58,7 +59,8 @@ void txn_last_lock_note(struct txn *txn, unsigned flags, struct slice key,
                         const Cairn__KvValue *value);
 bool txn_last_lock_read(struct txn *txn, unsigned flags, struct slice key, struct arena *arena,
                         struct txn_value *out);
-/* Adds the log's entries and the read set to the parts, in key order. */
+/* For a commit: adds each entry of the log and of the read set, in key order, to the part of
+ * `parts` for its range, and creates the parts that are missing. */
 void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
                    struct txn_parts *parts);
 
