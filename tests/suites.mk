@@ -57,8 +57,9 @@ own_helpers = $(sort $(foreach folder,$(1) $(1:/reference=),\
 suite_objects = $(HARNESS_OBJ) $(call object,$(borrowed_helpers) $(own_helpers)) $(tested_objects)
 
 # The suites of a folder are linked into one program, all_suites. Each suite is a symbolic link to it, and the harness
-# runs the tests of the file that the link is named after. A suite that replaces a library's function is linked alone.
-LINKED_ALONE := %/test_env_open_files.c %/test_env_resolver.c %/test_rocksdb_room.c %/test_engine_cold_reads.c
+# runs the tests of the file that the link is named after. A suite that replaces a function is linked alone.
+LINKED_ALONE := %/test_env_open_files.c %/test_env_resolver.c %/test_rocksdb_room.c %/test_engine_cold_reads.c \
+                %/test_txn_coordinator.c
 # $(call suites,folder,sources of its suites,all other objects,libraries)
 define suites
 $(foreach s,$(filter $(LINKED_ALONE),$(2)),\
