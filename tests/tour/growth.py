@@ -13,6 +13,8 @@ from typing import NamedTuple
 from cairntest import ports, processes
 from systems import LIMIT_S, MISSING, run
 
+FIRST_LINE_OF_HELP = "mine                 with MINE=1"
+
 UNKNOWN = "INVALID: no such command; try help"
 RESTARTED = r"OK(\nwarning: .*unsafe)?"
 ATTEMPTS = 3
@@ -59,7 +61,7 @@ class Database:
             more = os.read(self.process.stdout.fileno(), 65536) if ready else b""
             assert more, f"no reply to {line!r} after {output!r}"
             output += more
-        return output.decode().rpartition(f"Chapter {1:02}:")[0].strip()
+        return output.decode().rpartition(FIRST_LINE_OF_HELP)[0].strip()
 
     def judge(self, action: str, reply: str, pattern: str) -> str:
         self.transcript.append((action, reply))
