@@ -42,7 +42,7 @@ def no_command_silently_ignores_the_flag_of_another():
     for command in commands:
         text = run_program([CAIRN, "help", *command.split()])[1].partition("Passed on")[0]
         takes[command] = {re.sub("=$", "=1", flag) for flag in re.findall(r"^  (--[a-z-]+=?)", text, re.M)}
-    selecting = {f"--{name}=1" for name in ("at", "until", "cursor", "from", "to", "revision", "file")}
+    selecting = {f"--{name}=1" for name in ("at", "until", "cursor", "from", "to", "revision", "file")} | {"--json"}
     everything = set().union(*takes.values())
     assert selecting < everything
     for command in commands:
