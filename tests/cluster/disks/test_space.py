@@ -2,6 +2,7 @@
 import glob
 import os
 import time
+import urllib.request
 
 from cairntest import pgwire
 from cairntest.check import equal, say, slow, test
@@ -77,13 +78,22 @@ def table_file_bytes(node):
         return table_file_bytes(node)
 
 
+def has_table_files(node, size_bytes):
+    """An idle node keeps up to 32 MiB in its memtable. If that leaves too little in files, defragmenting flushes it."""
+    if table_file_bytes(node) <= size_bytes:
+        url = f"http://127.0.0.1:{node.port}/v3/maintenance/defragment"
+        urllib.request.urlopen(url, b"{}", timeout=30 * SLOW).close()
+    return table_file_bytes(node) > size_bytes
+
+
 @slow
 def a_dropped_table_frees_its_disk_space_on_every_replica():
     with Cluster(flags=["--retention=5s", "--range-size=16M"]) as cluster:
         with cluster[1].connect(timeout_s=60 * SLOW) as connection:
             connection.query("CREATE TABLE big AS SELECT g, '" + os.urandom(20_000).hex() + "' AS filler "
                              "FROM generate_series(1, 1200) g")
-            until("the rows are in table files", lambda: min(map(table_file_bytes, cluster.nodes)) > 20 * MIB)
+            until("the rows are in table files",
+                  lambda: all(has_table_files(node, 20 * MIB) for node in cluster.nodes), every_s=1)
             connection.query("DROP TABLE big")
 
             def is_free():
