@@ -30,7 +30,7 @@ def provenance(record: Record, part: str) -> str:
     if entry.get("attempt", 1) > 1:
         text += f" This part was repeated; the figures are those of attempt {entry['attempt']}."
     if entry["machine"] != first_machine(record):
-        text += f" On {entry['machine']}."
+        text += f" It ran on {entry['machine']}."
     return text
 
 

@@ -55,7 +55,8 @@ LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {s
 HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
 SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
 IN_README = [READS._replace(label="pgbench reads per second"),
-             Row("sustained", "transactions per second", "pgbench transactions per second, READ COMMITTED"), LOAD]
+             Row("sustained", "transactions per second",
+                 "pgbench transactions per second, READ COMMITTED, sustained"), LOAD]
 SECTIONS = {
     "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
                  for event in ("until writes resume", "until all have a leader")],
