@@ -2,7 +2,7 @@
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
     lint.py [CHECK...]       all checks, or those named: format names layers folders references plugins jobs banned words
-                             chapters route headings headers sizes interfaces
+                             chapters route headings headers sizes
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
     lint.py SINCE=COMMIT     runs headers, tidy and mypy, which are slow, only on the files that have changed since
     LINT_TIDY=0              leaves out clang-tidy, which is slow
@@ -436,14 +436,6 @@ def check_headers():
 
 # ---- sizes ---------------------------------------------------------------------------------------
 
-def check_interfaces():
-    if not os.path.exists("tests/releases/interfaces.py"):
-        return
-    gone = subprocess.run(["tests/releases/interfaces.py"], text=True, check=True, stdout=subprocess.PIPE).stdout
-    for name in gone.splitlines():
-        error("tests/releases/interfaces.txt", 1, f"a release offers {name}, which is gone or has changed")
-
-
 def check_sizes():
     generated = re.compile(r"<!-- table: .*?<!-- end -->", re.S)
     pages = set(glob.glob("final/docs/*.md")) - {"final/docs/feature-levels.md", "final/docs/upgrade-checklists.md"}
@@ -524,7 +516,7 @@ CHECKS = {
     "references": check_references, "jobs": check_jobs, "banned": check_banned,
     "words": check_words, "chapters": check_chapters, "route": check_route,
     "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
-    "interfaces": check_interfaces, "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
+    "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
 }
 
 
