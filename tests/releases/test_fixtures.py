@@ -4,8 +4,8 @@ import os
 from cairntest.check import equal, test, within
 from cairntest.processes import until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NEWEST,
-                      RELEASE_0_10, cairn, check_keys, cluster_of, expected, fingerprint, for_later_releases, levels,
-                      run_checks, unpack)
+                      RELEASE_0_10, RELEASE_0_11, cairn, check_keys, cluster_of, expected, fingerprint,
+                      for_later_releases, levels, run_checks, unpack)
 from stored_json import check_documents
 
 
@@ -45,7 +45,7 @@ def a_cluster_of_release_n_is_upgraded(release, level):
 @test
 def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
     """Each new function would make the stored calls ambiguous, or match them better."""
-    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10:
+    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11:
         with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
             cairn(cluster, 0, "cluster", "upgrade")
             with cluster[1].connect(database="diary") as sql:
@@ -55,7 +55,7 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
                     equal("0", sql.query(f"INSERT INTO {table} (id) VALUES (99) RETURNING edits").value)
                 if release != LEVEL_3:
                     equal("300", sql.query("SELECT best()").value)
-                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10):
+                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11):
                     sql.run("""CREATE FUNCTION own.sqrt(int, int DEFAULT 0) RETURNS int RETURN 0;
                         CREATE FUNCTION first_of(int[]) RETURNS int RETURN 0""")
                     equal([("104", "213")], sql.query("SELECT stored, own.bound_root(4) FROM own.both_roots").rows)
@@ -76,7 +76,7 @@ def a_backup_of_release_n_restores_whole(release, level):
 @test
 def a_rocksdb_store_opens_without_its_identity_file():
     for flags in [], ["--engine=rocksdb"]:
-        directory = unpack(RELEASE_0_10, "rocksdb")
+        directory = unpack(RELEASE_0_11, "rocksdb")
         os.remove(f"{directory}/n1/engine/IDENTITY")
         with cluster_of("", 1, flags, directory) as cluster:
             check_keys(cluster[1])

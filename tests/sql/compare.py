@@ -23,7 +23,7 @@ from generators.random_switches import SWITCHES
 
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
-LAST_RELEASE = "d9a1b3d3"
+LAST_RELEASE = "eb3406c1"
 OLDEST_RELEASE = "9c0c20d7"  # `make soak` compares with it too, so that small regressions cannot add up unseen
 CONFIRMATIONS = 3
 CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
