@@ -23,28 +23,8 @@ uint64_t hlc_to_wall_ns(hlc_timestamp timestamp) {
     return seconds * NS_PER_SECOND + ((fraction * NS_PER_SECOND) >> FRACTION_BITS);
 }
 
-void hlc_init(struct hlc *hlc, uint64_t max_offset_ns) {
-    hlc->latest = 0;
-    hlc->max_offset_ns = max_offset_ns;
-}
-
 hlc_timestamp hlc_now(struct hlc *hlc, uint64_t wall_ns) {
     hlc_timestamp wall = hlc_from_wall(wall_ns);
     hlc->latest = wall > hlc->latest ? wall : hlc->latest + 1;
     return hlc->latest;
-}
-
-bool hlc_credible(const struct hlc *hlc, hlc_timestamp received, uint64_t wall_ns) {
-    uint64_t received_ns = hlc_to_wall_ns(received);
-    return received_ns <= wall_ns || received_ns - wall_ns <= hlc->max_offset_ns;
-}
-
-enum status hlc_receive(struct hlc *hlc, hlc_timestamp received, uint64_t wall_ns) {
-    if (!hlc_credible(hlc, received, wall_ns)) return STATUS_INVALID;
-    hlc_advance(hlc, received);
-    return STATUS_OK;
-}
-
-void hlc_advance(struct hlc *hlc, hlc_timestamp bound) {
-    if (bound > hlc->latest) hlc->latest = bound;
 }

@@ -38,7 +38,6 @@ struct node {
     struct env *env;
     struct metrics *metrics;
     struct dir_lock *lock;
-    struct hlc clock;
     struct ticket_clock *tickets;
     struct log_store *log;
     struct engine *engine;
@@ -237,7 +236,6 @@ int main(int argc, char **argv) {
     log_init_stderr(&log, LOG_INFO);
     node.env = env_uv_new(&log);
     node.metrics = metrics_new();
-    hlc_init(&node.clock, 500 * NS_PER_MS);
     node.tickets = ticket_local_new(node.env);
     struct error error;
     bool opened = node_open(&node, &error) == STATUS_OK;

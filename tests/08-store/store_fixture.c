@@ -143,7 +143,6 @@ void box_start(struct box *box, const struct store_options *options, unsigned wo
                                             .would_block_percent = would_block_percent};
     assert_ok(engine_open(box->env, "mem", &engine_options, &box->engine, &error), &error);
     box->metrics = metrics_new();
-    hlc_init(&box->hlc, NS_PER_S);
     box->tickets = ticket_local_new(box->env);
     struct store_options own = options != NULL ? *options : (struct store_options){0};
     own.env = box->env;

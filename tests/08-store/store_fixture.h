@@ -20,7 +20,6 @@ struct box {
     struct env *env;
     struct engine *engine;
     struct metrics *metrics;
-    struct hlc hlc;
     struct ticket_clock *tickets;
     struct store *store;
     struct solo_replicator *solo;

@@ -8,7 +8,6 @@
 #define CAIRN_GROUP_NODE_H
 
 #include "engine.h"
-#include "hlc.h"
 #include "node_state.h"
 #include "replica.h"
 #include "rpc_server.h"
@@ -21,7 +20,6 @@ struct group_node_parts {
     const char *data; /* the node's directory */
     struct env *env;
     struct engine *engine;
-    struct hlc *clock;
     struct metrics *metrics;
     struct rpc_context *rpc;
     struct rpc_server *server;

@@ -39,7 +39,7 @@ struct mvcc_digester {
     size_t (*filter)(struct slice program, Cairn__KvRow **rows, size_t count, struct pace *pace);
 };
 
-/* As mvcc_evaluate_scan, of a scan with a program. WOULD_BLOCK on the loop; TOO_LARGE as above. */
+/* Reads one page of a scan with a program. WOULD_BLOCK on the loop; TOO_LARGE as above. */
 enum status mvcc_evaluate_digest(struct evaluation *evaluation, hlc_timestamp timestamp,
                                  const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                  struct error *error) MUST_CHECK;

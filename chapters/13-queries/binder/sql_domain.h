@@ -30,7 +30,7 @@ static inline uint32_t sql_result_oid(const RoutineDescriptor *routine) {
     return sql_declared_oid(routine->result_oid, routine->result_domain_oid);
 }
 
-/* As sql_bind_type. For a domain, *out is the base type and *domain its OID, else 0. */
+/* Binds a type name. For a domain, *out is the base type and *domain its OID, else 0. */
 enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,
                                    struct sql_typed *out, uint32_t *domain,
                                    struct sql_error *error) MUST_CHECK;
