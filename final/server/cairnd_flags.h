@@ -46,9 +46,9 @@ struct cairnd_flag {
 extern const struct cairnd_flag cairnd_flag_table[];
 
 enum { CAIRND_FLAG_FIRST_CODE = 1000 };
-/* getopt's entry for one spelling of the flag `name`, which must exist. Its code is
- * CAIRND_FLAG_FIRST_CODE plus the flag's index in the table. */
-struct option cairnd_flag_option(const char *spelling, const char *name);
+/* getopt's entry for a row of the table. Its code is CAIRND_FLAG_FIRST_CODE plus the row's
+ * index. */
+struct option cairnd_flag_option(const struct cairnd_flag *flag);
 
 /* INVALID if `text`, which is --NAME=VALUE, has a value that any build of cairnd would refuse.
  * `certs_dir` is NULL for a node without TLS. */

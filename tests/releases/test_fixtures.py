@@ -1,4 +1,4 @@
-"""What can be shown without an old binary: directories that the releases wrote, and their command lines."""
+"""What can be shown without an old binary: directories that the releases wrote."""
 import os
 
 from cairntest.check import equal, test, within
@@ -127,23 +127,3 @@ def a_directory_of_format_1_is_left_alone_and_the_migration_is_named():
         equal(1, node.start().await_end())
         within(node.log_text(), "release 0.1", "make migrate")
         equal([], [path for path, _ in before.items() ^ fingerprint(node.data).items() if path.name != "LOCK"])
-
-
-@test
-def a_node_id_alone_bootstraps_one_node_with_a_warning():
-    cluster = cluster_of("", 1)
-    command = [word for word in cluster[1].command() if not word.startswith("--found")]
-    cluster[1].command = lambda: command
-    with cluster:
-        within(cluster[1].log_text(), "bootstrapping a new cluster of one node")
-        equal([(NEWEST,) * 3], levels(cluster))
-
-
-@test
-def empty_nodes_that_join_each_other_bootstrap_one_cluster():
-    cluster = cluster_of("")
-    for node in cluster.nodes:
-        node.joins = True
-    with cluster:
-        until("three members", lambda: levels(cluster) == [(NEWEST,) * 3] * 3)
-        equal([True, False, False], ["bootstrapping" in node.log_text() for node in cluster.nodes])

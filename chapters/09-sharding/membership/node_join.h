@@ -22,7 +22,8 @@
 #include "kv.h"
 #include "places.h"
 
-/* NodeRow -> NodeState. Number of the method of the node's RPC server; never reused. */
+/* NodeRow -> NodeState. Number of the method of the node's RPC server; never reused.
+ * 0x0922 is retired. */
 enum { METHOD_NODE_JOIN = 0x0921 };
 
 /* ---- the newcomer --------------------------------------------------------------------------- */

@@ -156,9 +156,3 @@ def wrong_flags_are_refused():
         equal(2, status)
         within(text, flag.split("=")[0])
         assert "hidden" not in text
-
-
-@test
-def log_is_short_for_log_level():
-    equal(0, run_program([CAIRND, "--log=warn", "--version"])[0])
-    equal(2, run_program([CAIRND, "--log=json", "--version"])[0])

@@ -394,7 +394,7 @@ def does_not_start(command, *parts, **options):
 
 
 def cairnd(number, port, data, *more):
-    return [CAIRND, f"--node-id={number}", f"--port={port}", f"--data={data}", *more]
+    return [CAIRND, f"--node-id={number}", f"--port={port}", f"--data={data}", "--found", *more]
 
 
 @harmless
@@ -403,9 +403,23 @@ def wrong_flags_are_named(cluster):
     does_not_start(cairnd(0, 22999, data), "0", "cairnd --help")
     does_not_start(cairnd(1, 70000, data), "70000")
     does_not_start([CAIRND, "--node-id=1", "--port=22999"], "--data is missing")
-    does_not_start(cairnd(1, 22999, data, "--join=nonsense"), "nonsense")
+    does_not_start([CAIRND, "--node-id=1", "--port=22999", f"--data={data}", "--join=nonsense"], "nonsense")
     does_not_start(cairnd(1, 22999, data, "--engine=paper"), "paper")
     does_not_start([CAIRN, "cluster", "dance"], "cluster")
+
+
+@test
+def empty_nodes_without_found_create_no_cluster_and_name_the_flag():
+    data = os.path.join(processes.temporary_directory(), "n1")
+    does_not_start([CAIRND, "--node-id=1", f"--port={free_ports(1)}", f"--data={data}"], "no cluster yet", "--found")
+    cluster = Cluster(2)
+    for node in cluster.nodes:
+        node.joins = True
+    for node in cluster.nodes:
+        node.start()
+    for node in cluster.nodes:
+        until("the advice", lambda: "with --found instead of --join" in node.log_text())
+        node.kill()
 
 
 @test

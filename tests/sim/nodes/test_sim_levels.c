@@ -1,5 +1,5 @@
 /* test_sim_levels.c - feature levels in a simulated cluster, with the test as the coordinator of
- * level_service.h, and bootstrapping from a join list. tests/releases has the real old binaries. */
+ * level_service.h. tests/releases has the real old binaries. */
 #include "cairn_node_internal.h"
 #include "harness.h"
 #include "sim_client.h"
@@ -175,79 +175,5 @@ TEST("1", 0, a_prepared_node_that_was_down_at_the_commit_learns_the_level) {
     assert_ok(commit(&cluster, 0), NULL);
     assert_ok(boot(&cluster, 3, 1), NULL);
     expect_level(&cluster, 1);
-    sim_cluster_stop(&cluster);
-}
-
-/* ---- bootstrapping from a join list --------------------------------------------------------- */
-
-static void prepare_join_lists(struct sim_cluster *cluster, uint64_t seed) {
-    prepare_machines(cluster, seed);
-    for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
-        sim_cluster_lose_data(cluster, machine);
-        cluster->options[machine].implicit_bootstrap = true;
-    }
-}
-
-static uint64_t cluster_id(struct sim_cluster *cluster, uint64_t machine) {
-    return node_at(cluster, machine)->rpc.self.cluster_id;
-}
-
-TEST("1", 0, empty_nodes_that_list_each_other_form_one_cluster_despite_crashes) {
-    for (uint64_t seed = 1; seed <= 20; seed++) {
-        struct sim_cluster cluster;
-        struct sim_client client;
-        struct prng prng;
-        struct error error;
-        prepare_join_lists(&cluster, seed);
-        env_random(sim_env(cluster.sim, cluster.client_machine), "crashes", &prng);
-        for (uint64_t step = 0; step < 12; step++) {
-            uint64_t machine = 1 + (step < FOUNDERS ? step : prng_below(&prng, FOUNDERS));
-            sim_crash(cluster.sim, machine, LOSE_ALL_UNSYNCED);
-            assert_ok(sim_start(cluster.sim, machine, &error), &error);
-            sim_run(cluster.sim, prng_below(&prng, 80 * NS_PER_MS));
-        }
-        expect_level(&cluster, FEATURE_LEVEL_MAX);
-        for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
-            assert_int_equal(machine, cairn_node_id(node_at(&cluster, machine)));
-            assert_int_equal(cluster_id(&cluster, 1), cluster_id(&cluster, machine));
-        }
-        sim_client_init(&client, &cluster);
-        sim_client_surely(&client, "CREATE TABLE t (id INT)");
-        sim_client_deinit(&client);
-        sim_cluster_stop(&cluster);
-    }
-}
-
-TEST("1", 0, nothing_is_bootstrapped_unless_every_listed_node_was_started_the_same_way) {
-    struct sim_cluster cluster;
-    prepare_join_lists(&cluster, 7);
-    assert_ok(boot(&cluster, 1, 1), NULL);
-    assert_ok(boot(&cluster, 2, 1), NULL);
-    assert_int_equal(0, cluster_id(&cluster, 1));
-    cluster.options[3].node_id = 0;
-    assert_ok(boot(&cluster, 3, 1), NULL);
-    assert_int_equal(0, cluster_id(&cluster, 1));
-    cluster.options[3].node_id = 3;
-    cluster.options[3].join_count = 2;
-    assert_ok(boot(&cluster, 3, 1), NULL);
-    assert_int_equal(0, cluster_id(&cluster, 1));
-    assert_int_equal(0, cluster_id(&cluster, 3));
-    cluster.options[3].join_count = 3;
-    assert_ok(boot(&cluster, 3, 0), NULL);
-    assert_int_not_equal(0, cluster_id(&cluster, 3));
-    expect_level(&cluster, 0);
-    sim_cluster_stop(&cluster);
-}
-
-TEST("1", 0, a_node_with_a_new_disk_and_the_same_flags_joins_under_a_new_id) {
-    struct sim_cluster cluster;
-    prepare_join_lists(&cluster, 8);
-    sim_cluster_form(&cluster);
-    sim_run(cluster.sim, SETTLE_NS);
-    sim_crash(cluster.sim, 1, LOSE_ALL_UNSYNCED);
-    sim_cluster_lose_data(&cluster, 1);
-    assert_ok(boot(&cluster, 1, FEATURE_LEVEL_MAX), NULL);
-    assert_int_equal(cluster_id(&cluster, 2), cluster_id(&cluster, 1));
-    assert_int_equal(FOUNDERS + 1, cairn_node_id(node_at(&cluster, 1)));
     sim_cluster_stop(&cluster);
 }
