@@ -142,8 +142,7 @@ enum status backup_client_status(struct backup_client *client, struct arena *are
     struct backup_call call = {0};
     backup_call_start(client, METHOD_BACKUP_STATUS, &request, &call);
     enum status status = backup_call_reply(&call, arena, out, error);
-    if (status == STATUS_UNSUPPORTED)
-        (void)error_prefix(error, "the node is still starting, or its release has no backups");
+    if (status == STATUS_UNSUPPORTED) (void)error_prefix(error, "the node is still starting");
     backup_call_deinit(&call);
     return status;
 }

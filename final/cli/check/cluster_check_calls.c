@@ -27,8 +27,6 @@ enum status check_call(struct check *check, uint64_t node_id, struct check_call 
     if (call->request) rpc_pack(&payload, call->request);
     enum status status = rpc_call_co(check_client(check, node_id), call->method,
                                      buf_slice(&payload), &request, &reply, error);
-    if (status == STATUS_UNSUPPORTED)
-        error_set(error, status, "the node runs a release without cairn check");
     if (status == STATUS_OK) {
         call->reply = rpc_unpack(call->reply_type, buf_slice(&reply), call->arena);
         if (!call->reply)

@@ -179,10 +179,8 @@ static int ask(struct cli_connection *connection, const struct question *questio
         status = ask_to_transfer(connection, question, reply, &error);
     else
         status = ask_nodes(connection, question, reply, &error);
-    bool is_optional = question->method == METHOD_RANGE_NAMES; /* older releases lack it */
-    if (status != STATUS_OK && !(is_optional && status == STATUS_UNSUPPORTED))
-        fprintf(stderr, "cairn: %s%s\n", is_optional ? "cannot name the tables: " : "",
-                error.message);
+    const char *context = question->method == METHOD_RANGE_NAMES ? "cannot name the tables: " : "";
+    if (status != STATUS_OK) fprintf(stderr, "cairn: %s%s\n", context, error.message);
     advise(question->method, status);
     return status == STATUS_OK ? 0 : 1;
 }

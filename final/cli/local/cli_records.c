@@ -164,7 +164,6 @@ bool cli_shape_read(const struct cli_dir *dir, struct cli_shape *out) {
                         &out->nodes, &out->port, &out->founders, &out->founded, &out->gateway_mask);
     if (fields == 2) out->founders = out->nodes;
     read_flags(file, &out->flags);
-    out->is_old = fseek(file, -2, SEEK_END) != 0 || fgetc(file) != '\n';
     fclose(file);
     return fields >= 2 && out->nodes > 0 && out->nodes <= CLI_NODES_MAX && out->port > 0 &&
            out->port <= UINT16_MAX && out->founders <= out->nodes;
@@ -177,7 +176,7 @@ bool cli_shape_write(const struct cli_dir *dir, const struct cli_shape *shape) {
                shape->founders, shape->founded);
     if (shape->gateway_mask != 0) buf_printf(&text, "gateway_mask=%#x\n", shape->gateway_mask);
     print_flags(&shape->flags, &text);
-    if (!shape->is_old) buf_append_byte(&text, '\n');
+    buf_append_byte(&text, '\n');
     bool written = cli_file_replace(shape_path(dir, path), &text);
     buf_deinit(&text);
     return written;

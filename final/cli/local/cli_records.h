@@ -1,16 +1,14 @@
 /* cli_records.h - the small files that a local cluster keeps beside the directories of its nodes.
  *
- * DIR/cluster holds a struct cli_shape. It ends with an empty line, which older releases neither
- * notice nor write. Node k has these:
+ * DIR/cluster holds a struct cli_shape. It must end with an empty line, or the `cairn` of 0.11
+ * discards the nodes' flags after a rollback. Node k has these:
  *
  *   nk.pid         its process ID; the process holds a lock on this file
  *   nk.id          the node ID that it reported when it last began to serve
  *   nk.flags.new   the flags of a process that has not served yet
  *   nk.flags       those with which it last served
  *   nk.removed     1 if it was removed from the cluster
- *   nk.restarting  a `cluster restart` has not finished with it; an enum cli_restart
- *
- * They are not part of DIR/cluster, where older releases take every unknown word for a flag. */
+ *   nk.restarting  a `cluster restart` has not finished with it; an enum cli_restart */
 #ifndef CAIRN_CLI_RECORDS_H
 #define CAIRN_CLI_RECORDS_H
 
@@ -39,7 +37,6 @@ struct cli_shape {
     unsigned founded;      /* 0 or 1 */
     unsigned gateway_mask; /* as in cli_dir */
     struct cli_node_flags flags;
-    bool is_old; /* an older release wrote it last */
 };
 
 /* Reads DIR/cluster. Returns false if no cluster was started in the directory. */
