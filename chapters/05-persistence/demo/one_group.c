@@ -85,7 +85,7 @@ static int serve(int argc, char **argv) {
     struct server server = {0};
     if (argc != 4 || !parse_number(argv[1], NODES, &server.node) ||
         !parse_number(argv[2], UINT16_MAX - NODES + 1, &server.first_port)) {
-        fputs("usage: node --one-group --serve NODE FIRST_PORT DIR\n", stderr);
+        fputs("usage: node --plain --serve NODE FIRST_PORT DIR\n", stderr);
         return 2;
     }
     struct log log;
@@ -99,7 +99,7 @@ static int serve(int argc, char **argv) {
 }
 
 static void server_flags(unsigned node, const char **flags) {
-    flags[0] = "--one-group";
+    flags[0] = "--plain";
     flags[1] = "--serve";
     flags[2] = arena_printf(&shell.arena, "%u", node);
     flags[3] = arena_printf(&shell.arena, "%u", launcher_port(1));
