@@ -9,14 +9,10 @@
  *     txn> b lock x           b waits; the prompt goes on
  *
  * A session is a gateway of its own: it runs its commands on a coroutine, one after another, and
- * can die alone. What it says to the ranges is printed (txn_tap.h).
- *
- * With --node-id or --client it is a node or the client of a cluster instead (txn_cluster.h);
- * `make node CH=11 ARGS=--cluster` starts three nodes and a client. */
+ * can die alone. What it says to the ranges is printed (txn_tap.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cluster_mode.h"
 #include "co.h"
 #include "env_uv.h"
 #include "line_editor.h"
@@ -28,8 +24,6 @@
 #include "solo_node.h"
 #include "solo_ranges.h"
 #include "txn.h"
-#include "txn_cluster.h"
-#include "txn_cluster_prompt.h"
 #include "txn_commands.h"
 #include "txn_keys.h"
 #include "txn_tap.h"
@@ -510,9 +504,6 @@ static enum status run(struct console *console, const char *data, const char *en
 
 int main(int argc, char **argv) {
     if (shell_is_requested(argc, argv)) return shell_main(&txn_layer, argc, argv);
-    if (cluster_mode_is_requested(argc, argv))
-        return cluster_mode_run(&txn_assembly, txn_cluster_client,
-                                "put get delete scan transfer split ranges", argc, argv);
     const char *data = "data/11-transactions", *engine = "mem";
     if (!solo_node_flags(argc, argv, &data, &engine)) return 2;
     struct log log;

@@ -3,20 +3,11 @@
  *   node --data=DIR --engine=mem|lsm|rocksdb
  *
  * A statement ends with a semicolon at the end of a line; \q or the end of the input ends the node.
- * What was answered is durable: the engine's log is synced before the answer is shown.
- *
- * With --node-id or --client it is a node or the client of a cluster instead (sql_cluster.h);
- * `make node CH=14 ARGS=--cluster` starts three nodes and a client. */
-#include "cluster_mode.h"
-#include "sql_cluster.h"
-#include "sql_cluster_prompt.h"
+ * What was answered is durable: the engine's log is synced before the answer is shown. */
 #include "sql_prompt.h"
 #include "sql_shell.h"
 
 int main(int argc, char **argv) {
     if (shell_is_requested(argc, argv)) return shell_main(&sql_layer, argc, argv);
-    if (cluster_mode_is_requested(argc, argv))
-        return cluster_mode_run(&sql_assembly, sql_cluster_client, "SQL, split, ranges", argc,
-                                argv);
     return sql_prompt_main((struct sql_server_options){0}, "data/14-sql", argc, argv);
 }

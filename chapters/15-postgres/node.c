@@ -3,14 +3,10 @@
  *     node --port=5433 --data=data/15-postgres
  *     psql -h 127.0.0.1 -p 5433
  *
- * Everything below is wired here once, for one node: the same layers that final/ wires for many.
- *
- * With --node-id or --client it is a node or the client of a cluster instead (pg_cluster.h);
- * `make node CH=15 ARGS=--cluster` starts three nodes and a client. */
+ * Everything below is wired here once, for one node: the same layers that final/ wires for many. */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster_mode.h"
 #include "env_uv.h"
 #include "group_process.h"
 #include "kv.h"
@@ -21,7 +17,6 @@
 #include "pg_cluster.h"
 #include "pg_server.h"
 #include "replica.h"
-#include "sql_cluster_prompt.h"
 #include "sql_digest.h"
 
 enum { GROUP = 1, NODE_ID = 1, MAX_COROUTINES = 600, PATH_BYTES = 4096 };
@@ -226,8 +221,6 @@ static void on_terminate(void *arg) {
 
 int main(int argc, char **argv) {
     if (shell_is_requested(argc, argv)) return shell_main(&postgres_layer, argc, argv);
-    if (cluster_mode_is_requested(argc, argv))
-        return cluster_mode_run(&pg_assembly, sql_cluster_client, "SQL, split, ranges", argc, argv);
     struct node node = {0};
     if (!parse_options(argc, argv, &node.options)) return usage();
     if (node.options.port != 0)

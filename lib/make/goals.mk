@@ -12,7 +12,7 @@ chosen_tests := $(wildcard $(if $(CH),tests/$(CH) tests/$(CH)-*,$(if $(SUITE),te
 BUILDS.run             := $(or $(RUN_PROGRAMS),$(only_lib))
 BUILDS.node            := $(or $(NODE_CHAPTER:%=$(B)/%/node),$(only_lib))
 BUILDS.programs        := $(NODE_BINS) $(FINAL_BINS) $(BENCH_BINS)
-BUILDS.tour            := $(NODE_BINS) $(FINAL_BINS)
+BUILDS.tour            := $(NODE_BINS)
 BUILDS.model           := $(only_lib)
 BUILDS.project-objects := $(only_lib)
 # The first layer that needs protoc.

@@ -5,7 +5,7 @@
 #include "plain_sql.h"
 #include "property.h"
 #include "session_fixture.h"
-#include "sql_cluster_prompt.h"
+#include "table_keys.h"
 
 #define CREATE_PEOPLE "CREATE TABLE people (id int PRIMARY KEY, name text, city text)"
 #define INSERT_PEOPLE                                                                              \
@@ -76,7 +76,7 @@ static enum status create(struct plain_sql *db, const char *text) {
 static const struct sql_table *stored_table(struct plain_sql *db, const char *name) {
     struct sql_table *table = ARENA_NEW(db->arena, struct sql_table);
     struct sql_error failure = {0};
-    enum status status = sql_cluster_read_table(db->txn, NULL, name, db->arena, table, &failure);
+    enum status status = table_keys_find_table(db->txn, NULL, name, db->arena, table, &failure);
     assert_holds(1, status == STATUS_OK, "the name %s does not lead to a descriptor", name);
     return table;
 }

@@ -11,13 +11,22 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from cairntest import ports, processes
-from systems import LIMIT_S, MISSING, run
 
+LIMIT_S = 120  # for one answer; it only ends a run that hangs
+MISSING = "(no such key)"
 FIRST_LINE_OF_HELP = "mine                 with MINE=1"
 
 UNKNOWN = "INVALID: no such command; try help"
 RESTARTED = r"OK(\nwarning: .*unsafe)?"
 ATTEMPTS = 3
+
+
+def run(*command: str, text: str = "") -> str:
+    """What the program prints on both outputs. The user's PostgreSQL and Cairn settings are left out."""
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("PG", "CAIRN_"))}
+    done = subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          timeout=LIMIT_S, env=environment | {"LC_ALL": "C"}, check=False)
+    return done.stdout.strip()
 
 
 class WrongReply(Exception):
@@ -62,6 +71,10 @@ class Database:
             assert more, f"no reply to {line!r} after {output!r}"
             output += more
         return output.decode().rpartition(FIRST_LINE_OF_HELP)[0].strip()
+
+    def psql(self, statement: str) -> str:
+        """Runs it at node 1."""
+        return run("psql", "-XAtw", "-h", "127.0.0.1", "-p", str(self.port), "-U", "cairn", "-c", statement)
 
     def judge(self, action: str, reply: str, pattern: str) -> str:
         self.transcript.append((action, reply))
@@ -155,8 +168,7 @@ def store_rows(database: Database) -> None:
 
 def use_psql(database: Database) -> None:
     query = "SELECT name FROM stones"
-    reply = run("psql", "-XAtw", "-h", "127.0.0.1", "-p", str(database.port), "-U", "cairn", "-c", query)
-    database.judge(f"(psql) {query}", reply.partition("\n")[0], "slate")
+    database.judge(f"(psql) {query}", database.psql(query).partition("\n")[0], "slate")
 
 
 class Episode(NamedTuple):

@@ -1,4 +1,4 @@
-/* txn_cluster.h - this chapter's cluster mode: the node of 09-sharding, plus transactions.
+/* txn_cluster.h - a server of `make run CH=11`: the node of 09-sharding, plus transactions.
  *
  * Its ranges hold versioned keys instead of plain ones, and every node has a transaction manager,
  * so any node can be the gateway of a transaction. */
@@ -16,11 +16,11 @@ struct txn_cluster_node {
     struct txn_manager *txns;
 };
 
-/* For a node_assembly's `start` and `stop`. All transactions must be freed before the stop. */
-enum status txn_cluster_start(struct txn_cluster_node *node, struct error *error) MUST_CHECK;
-void txn_cluster_stop(struct txn_cluster_node *node);
+/* The `start` and `stop` of txn_assembly; `arg` is a struct txn_cluster_node. All transactions must
+ * be freed before the stop. */
+enum status txn_cluster_start(void *arg, struct error *error) MUST_CHECK;
+void txn_cluster_stop(void *arg);
 
-/* An assembly of this node and the remote prompt of txn_cluster_prompt.h. */
 extern const struct node_assembly txn_assembly;
 
 #endif

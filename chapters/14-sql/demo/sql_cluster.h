@@ -1,4 +1,4 @@
-/* sql_cluster.h - this chapter's cluster mode: the node of 11-transactions, plus a SQL server.
+/* sql_cluster.h - a server of `make run CH=14`: the node of 11-transactions, plus a SQL server.
  *
  * The catalog and the rows are keys in the same ranges, so every node can run any statement. */
 #ifndef CAIRN_SQL_CLUSTER_H
@@ -11,7 +11,6 @@ struct sql_cluster_node {
     struct txn_cluster_node base;
     struct co_pool *coroutines; /* for background jobs, and for the sessions of a later chapter */
     struct sql_server *sql;
-    struct remote_prompt *prompt; /* sql_cluster_prompt.h */
 };
 
 /* The `start` and `stop` of sql_assembly; `arg` is a struct sql_cluster_node. The caller's sessions

@@ -5,6 +5,7 @@
 
 #include "cli_key.h"
 #include "shell.h"
+#include "sql_catalog_store.h"
 #include "sql_entry.h"
 #include "sql_shards.h"
 
@@ -100,4 +101,15 @@ enum status table_keys_print(const struct sql_table *table, bool decoded, struct
     sql_entry_decoder_init(&listing.decoder, &shell.arena, table, table->indexes, columns, count);
     sql_batch_init(&listing.row, &shell.arena, types, count, 1);
     return shell.top.keys->scan(NULL, start, end, print_pair, &listing, error);
+}
+
+enum status table_keys_find_table(struct txn *txn, const char *schema, const char *name,
+                                  struct arena *arena, struct sql_table *table,
+                                  struct sql_error *error) {
+    struct sql_catalog_view view;
+    struct sql_catalog_name found;
+    sql_catalog_view_init(&view, NULL);
+    sql_catalog_view_begin(&view, txn);
+    TRY(sql_catalog_read_name(&view, schema, name, &found, error));
+    return sql_catalog_read_uncached(txn, found.table_id, arena, table, error);
 }

@@ -1,4 +1,4 @@
-/* pg_cluster.h - this chapter's cluster mode: the node of 14-sql, plus the PostgreSQL protocol on
+/* pg_cluster.h - a server of `make run CH=15`: the node of 14-sql, plus the PostgreSQL protocol on
  * the port that already serves RPC. psql can connect to any node. */
 #ifndef CAIRN_PG_CLUSTER_H
 #define CAIRN_PG_CLUSTER_H
