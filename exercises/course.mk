@@ -27,7 +27,7 @@ warmup:
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)
 ## learn | make hint CH=01 LESSON=2 | show the next hint
 ## learn | make solution CH=01 LESSON=2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
-## learn | make progress | show where you are on the short route (ALL=1: also optional lessons, labs, the project and challenges)
+## learn | make progress | show where you are in the course (ALL=1: also optional lessons, labs, the project and challenges)
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files

@@ -20,13 +20,11 @@ import lesson_films
 import metric_list
 import reading_list
 import route
-import scenario
 import walkthrough_films
 from chapter import BUILD, Chapter, Trouble, read
 from course_map import ROUTE, subject_of_chapter
 from overlay import build
-from pages import Page, lesson_files, lessons_of
-from project_build import stages_before, walkthrough_pages
+from pages import Page, lessons_of
 
 WORDS_A_MINUTE = (230, 150)
 LINES_READ_A_MINUTE = (20, 8)
@@ -166,13 +164,6 @@ def block_tests(page, _):
     return fold("What the tests check", lines)
 
 
-def block_scenario(page, _):
-    scripts = scenario.SCRIPT.findall(page.text)
-    if len(scripts) != 1:
-        raise Trouble("the page must have one comment `<!-- live`, above this block")
-    return scenario.as_list(scripts[0])
-
-
 def block_film(page, mutant):
     events = fold("The film as text", lesson_films.as_list(page.chapter, mutant))
     return [lesson_films.introduction(page.chapter, mutant), "", *lesson_films.picture(page.chapter, mutant), *events]
@@ -183,13 +174,18 @@ def block_run(page, arguments):
 
 
 def block_lessons(page, _):
+    """The lessons to take, and then the optional ones. In an optional chapter, all are to be taken."""
     lessons = lessons_of(page.chapter)
+    optional = [lesson for lesson in lessons if route.is_optional(lesson.path) and page.chapter[:2] in ROUTE]
     rows = []
     for lesson in lessons:
         to_read, to_write, _ = times(lesson)
-        remark = remark_on(lesson) if page.chapter[:2] in ROUTE else ""
-        rows.append((link_to(lesson, page) + remark, to_read, to_write or "nothing"))
-    return table(("lesson", "reading", "writing"), rows)
+        if lesson not in optional:
+            rows.append((link_to(lesson, page), to_read, to_write or "nothing"))
+    lines = table(("lesson", "reading", "writing"), rows)
+    if optional:
+        lines += ["", *fold("Optional lessons", [f"- {link_to(lesson, page)}" for lesson in optional])]
+    return lines
 
 
 def title_of(page):
@@ -200,81 +196,55 @@ def link_to(target, page, words=None):
     return f"[{words or title_of(target)}]({os.path.relpath(target.path, os.path.dirname(page.path))})"
 
 
-def remark_on(lesson):
-    return " (optional)" if route.is_optional(lesson.path) else ""
-
-
 def block_route(guide, _):
-    """The short route, with the hours that it takes up to the end of each chapter."""
+    """The required lessons by their place, with the hours that they take up to the end of each chapter."""
     rows, so_far = [], [0, 0]
     for number in ROUTE:
         pages = [Page(stop.path) for stop in route.stops().values() if stop.chapter == number and not stop.is_optional]
         lessons = [page for page in pages if page.is_lesson]
-        solutions = [Page(path) for page in lessons if (path := route.solution_to_read(page.path))]
-        for page in lessons + solutions:
+        for page in lessons:
             written = lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        links = [link_to(page, guide) for page in lessons] or [link_to(pages[-1], guide)]
-        rows.append((link_to(pages[0], guide, number), "<br>".join(links),
+        links = [f"{route.lessons().index(page.path) + 1}\\. {link_to(page, guide)}" for page in lessons]
+        rows.append((link_to(pages[0], guide, number), "<br>".join(links) or link_to(pages[0], guide),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)
 
 
 def block_opening(page, _):
-    """Where the chapter stands, and its three commands."""
+    """Where the chapter stands. An optional chapter, which has no ending, also gives its commands."""
     number = page.chapter[:2]
     layer = subject_of_chapter(number).chapters.get(number)
     if not layer:
         raise Trouble("add the chapter to SUBJECTS in exercises/tool/course_map.py, and run `make diagrams`")
-    lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/stack-{number}.svg)", "",
-             f"    make run CH={number}    # the database so far",
-             f"    make test CH={number}   # this layer's tests",
-             f"    make start CH={number}  # write its core yourself"]
+    lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/stack-{number}.svg)"]
     if route.is_optional(page.path):
-        following = link_to(Page(route.next_on_route(page.path).path), page)
-        lines += ["", f"**This chapter is optional.** The short route continues with {following}."]
-    subject = subject_of_chapter(number)
-    is_first = number == next(each for each in subject.chapters if each in ROUTE and each != "00")
-    if is_first and not any("exercises/project/" in line for _, line in page.prose):  # one mention is enough
-        lines += ["", other_way(subject.stage or subject.optional_stage, page)]
+        following = link_to(Page(route.next_required(page.path)), page)
+        lines += ["", f"    make run CH={number}    # the database so far",
+                  f"    make test CH={number}   # this layer's tests",
+                  f"    make start CH={number}  # write its core yourself",
+                  "", f"**This chapter is optional.** The course continues with {following}."]
     return lines
 
 
-def other_way(stage, page):
-    link = link_to(Page(str(walkthrough_pages(stage)[0])), page, f"stage {stage} of the project")
-    earlier = len(stages_before(stage))
-    start = f"; `make project-take STAGE={earlier}` supplies the stages before it" if earlier else ""
-    return ("In this chapter you write a part of the real database. To learn the same subject on a small database "
-            f"of your own, take {link} instead{start}.")
-
-
-def place_on_route(here, following):
-    """A lesson gives its own place, and an overview that of its first lesson. Optional pages have none."""
-    lessons = route.lessons()
-    for stop, words in (here, "This is"), (following, "The next lesson is"):
-        if stop.path in lessons and not here.is_optional:
-            number = f"{lessons.index(stop.path) + 1} of {len(lessons)}"
-            return f"{words} {'lesson' if stop is here else 'number'} {number} on the short route."
-    return ""
+def block_place(page, _):
+    """The line under a lesson's title."""
+    needs_lesson(page)
+    return ["*Optional lesson*" if route.is_optional(page.path) else f"*Lesson {route.place(page.path)}*"]
 
 
 def block_next(page, _):
-    """The end of a page. An overview's last section is read before the lessons and after them, so it names both ways on."""
-    here, following = route.stops()[page.path], route.next_stop(page.path)
-    text = f"**Next: {link_to(Page(following.path), page)}.**"
-    if route.new_node_after(page.path):
-        text = ("**Next: [run the node that this chapter has built](README.md#the-new-node).** "
-                f"After that: {link_to(Page(following.path), page)}.")
-    if solution := route.solution_to_read(page.path):
-        text = f"Before you go on, read [the explained solution](solutions/{os.path.basename(solution)}). {text}"
-    if here.lesson is None and following.lesson is not None and here.chapter != "final":
-        after = route.next_on_route(lesson_files(page.chapter)[-1])
-        text += f" **After the lessons: {link_to(Page(after.path), page)}.**"
-    remarks = [place_on_route(here, following)]
-    if optional := [link_to(Page(stop.path), page) for stop in route.skipped_after(page.path)]:
-        remarks.append(f"Optional: {' · '.join(optional)}.")
-    return [text, "", " ".join(remarks).strip()] if any(remarks) else [text]
+    """The end of a page. A chapter's last required lesson also gives the commands for its layer."""
+    following = route.next_page(page.path)
+    if not following:
+        raise Trouble("no page follows this one")
+    lines = [f"**Next: {link_to(Page(following), page)}.**"]
+    if route.ends_chapter(page.path) and page.chapter != "00-start":
+        number = page.chapter[:2]
+        lines[:0] = [f"    make run CH={number} MINE=1   # the database so far, on your code; `mine` shows what ran",
+                     f"    make test CH={number}         # this layer's tests", ""]
+    return lines
 
 
 def block_reading(page, arguments):
@@ -318,7 +288,7 @@ def block_functions(_, __):
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
           "opening": block_opening, "next": block_next, "commands": block_commands,
           "route": block_route, "reading": block_reading, "flags": block_flags, "functions": block_functions,
-          "metrics": block_metrics, "scenario": block_scenario, "film": block_film, "run": block_run}
+          "metrics": block_metrics, "place": block_place, "film": block_film, "run": block_run}
 
 
 def edits(page):

@@ -108,19 +108,16 @@ def without_introduction(readme):
 
 
 def footer_links(page):
-    """Front matter that makes the footer's Previous and Next follow the short route; see site/main.html."""
+    """Front matter that makes the footer's Previous and Next follow the course; see site/main.html."""
     if page == "README.md":
         targets = {"next_page": route.FIRST_PAGE}
     elif page in route.stops():
-        stops = [path for path in route.stops() if path != route.LAST_PAGE]
-        targets = {"next_page": route.next_stop(page).path if page in stops else None,
-                   "previous_page": next((path for path in stops if route.next_stop(path).path == page), None)}
+        targets = {"next_page": route.next_page(page),
+                   "previous_page": next((path for path in route.stops() if route.next_page(path) == page), None)}
     else:
         return {}
     links = {name: {"url": book_search.address_of(path), "title": book_nav.chapter_title(title_of(path))}
              for name, path in targets.items() if path}
-    if page in route.stops() and (new_node := route.new_node_after(page)):
-        links["next_page"] = {"url": new_node.replace("README.md", "index.html"), "title": "The new node"}
     return {"footer": links}
 
 

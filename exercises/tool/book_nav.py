@@ -83,7 +83,7 @@ class Navigation:
 
     def chapters(self) -> list[Entry]:
         names = sorted({page.split("/")[1] for page in self.unplaced if re.match(r"(chapters|exercises)/\d\d-", page)})
-        last = self.titled(route.LAST_PAGE)
+        last = self.titled(route.APPLICATIONS, self.title_of(route.APPLICATIONS) + OPTIONAL)
         final: list[Entry] = [*self.take("final/README.md"), *map(self.lesson, self.take(FINAL_LESSON)),
                               *self.titled("final/(?!docs/).*"),
                               *self.titled("exercises/final/README.md", "Exercise"),

@@ -9,7 +9,6 @@ import os
 import re
 
 import lesson_films
-import scenario
 import walkthrough_films
 
 FENCE = re.compile(r"^( *)(`{3,}|~{3,}) *([\w+-]*)(.*)$")
@@ -17,7 +16,7 @@ EXCERPT = re.compile(r"\s*<!-- code: ([^: ]+):.*-->\s*$")
 ITEM = re.compile(r"^( *)([-*+]|\d+[.)])( +)(?=\S)")
 PROMPT = re.compile(r"^(\$ |\w+(?:[=>-]?)> |\(gdb\) |node \d> )(.*)$")
 LINK = re.compile(r"(!?)\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^()\s]+)(\s+\"[^\"]*\")?\)")
-SCENARIO = re.compile(scenario.SCRIPT.pattern + r"<!-- table: scenario -->.*?<!-- end -->", re.M | re.S)
+SCENARIO = re.compile(r"^(?:<!-- caption: (?P<caption>.*?) -->\n)?<!-- live\n(?P<script>.*?)\n-->\n", re.M | re.S)
 DARK = re.compile(r"@media \(prefers-color-scheme:dark\)\{(.*)\}</style>", re.S)
 
 
@@ -201,11 +200,12 @@ class Page:
         return restore(re.sub(r"(?<=[\0*])'(?=\w)", "\u2019", LINK.sub(link, hidden)), self.code)
 
     def cluster(self, match):
-        """The widget of final/live/live.js takes the place of a scenario and its text."""
+        """The widget of final/live/live.js plays a scenario. Only the website shows it and its caption."""
         name = self.path.removesuffix(".md").replace("/", "-")
-        self.book.scenarios[name] = match[1]
-        return (f'```rendered\n<div class="cairn-live" data-recording="{name}"><pre class="steps" hidden>{html.escape(match[1])}</pre>'
-                "<p>This scenario has not loaded. It needs JavaScript.</p></div>\n```")
+        self.book.scenarios[name] = match["script"]
+        return (f'{match["caption"] or ""}\n\n```rendered\n<div class="cairn-live" data-recording="{name}">'
+                f'<pre class="steps" hidden>{html.escape(match["script"])}</pre>'
+                "<p>This scenario has not loaded. It needs JavaScript.</p></div>\n```\n")
 
     def film(self, match):
         """The film's page, in a frame, takes the place of its list of events."""

@@ -18,7 +18,7 @@ import excerpts
 import layout
 from chapter import BUILD, Trouble, read
 from overlay import build
-from pages import Complaint, lessons_of, solutions_of
+from pages import Complaint, lessons_of, solutions_of, reading_page
 
 DISPATCH = re.compile(r"^<!-- *dispatch: *(\S+) *-> *(\S+?): *(.+?) *-->$", re.M)
 
@@ -74,7 +74,7 @@ def declarations(chapter):
 
 def exceptions(chapter):
     """{(file, file it may use)} and complaints about lines that name what is not there."""
-    path, allowed, wrong = f"chapters/{chapter}/README.md", {}, []
+    path, allowed, wrong = reading_page(chapter), {}, []
     files = files_of(chapter)
     for match in DISPATCH.finditer(read(path)) if os.path.exists(path) else ():
         line = read(path).count("\n", 0, match.start()) + 1
@@ -106,10 +106,10 @@ def check(chapter):
                                        f"{name} belongs to lesson {owned[name]} and uses {symbol} of {other}, lesson "
                                        f"{owned[other]}: quote the header that declares it in this lesson or an earlier "
                                        "one, or one of the files in another; or, if this is the chapter's dispatch "
-                                       f"table, say in chapters/{chapter}/README.md "
+                                       f"table, say in {reading_page(chapter)} "
                                        f"<!-- dispatch: {name} -> {other}: why -->", f"make lessons CH={chapter[:2]}"))
     for pair in sorted(set(allowed) - needed):
-        wrong.append(Complaint(f"chapters/{chapter}/README.md", allowed[pair],
+        wrong.append(Complaint(reading_page(chapter), allowed[pair],
                                f"dispatch: {pair[0]} uses nothing of a later lesson in {pair[1]}; take the line out"))
     return wrong
 

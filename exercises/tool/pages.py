@@ -187,6 +187,12 @@ def lessons_of(chapter):
     return pages
 
 
+def reading_page(chapter):
+    """The page with the chapter's reading list: its reference page, or else its overview."""
+    reference = f"chapters/{chapter}/reference.md"
+    return reference if os.path.exists(reference) and "<!-- table: reading" in read(reference) else f"chapters/{chapter}/README.md"
+
+
 def solutions_of(chapter):
     """Its pages that walk through the reference, a step each."""
     return [Page(path) for path in sorted(glob.glob(f"chapters/{chapter}/solutions/*.md")) if SOLUTION_FILE.match(path)]

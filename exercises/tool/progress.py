@@ -1,4 +1,4 @@
-"""`make progress`: what has passed on the short route, or with ALL=1 in the whole course, and one next action."""
+"""`make progress`: which required lessons have passed, or with ALL=1 what else has, and one next action."""
 from __future__ import annotations
 
 import itertools
@@ -169,20 +169,20 @@ def actions(chapters: list[Chapter]) -> Iterator[str]:
         yield from project_actions()
         yield from challenge_actions(all_challenges())
     if chapters:
-        yield f"run your database\n{pages_to_read(route.LAST_PAGE)}\nthen make run MINE=1"
+        yield f"run the cluster on your code\n{pages_to_read(route.LAST_PAGE)}\nthen make run MINE=1"
     else:
         yield "run your database\nmake project-run STAGE=7"
 
 
 def route_marks(chapters: list[Chapter]) -> dict[str, str]:
-    """The mark of each exercise on the short route, by its number, such as "01.2"."""
+    """The mark of each required lesson, by its number, such as "01.2"."""
     return {f"{chapter.number}.{step}": mark for chapter in chapters
             for step, mark in zip(chapter.steps, lesson_marks(chapter))
             if step in route_exercises(chapter.number) and mark != OPTIONAL}
 
 
 def print_route(marks: dict[str, str]) -> None:
-    print(f"The short route: {list(marks.values()).count(PASSED)} of {len(marks)} exercises passed\n")
+    print(f"The course: {list(marks.values()).count(PASSED)} of {len(marks)} lessons passed\n")
     for subject in SUBJECTS:
         title = subject.name
         for mark, words in STATES.items():

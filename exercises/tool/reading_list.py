@@ -1,8 +1,8 @@
-"""The reading list of a chapter's README: `<!-- table: reading [FILE:LESSON ...] -->`.
+"""The reading list of a chapter: `<!-- table: reading [FILE:LESSON ...] -->`.
 
 The core of a chapter is the files that its lessons quote, and the header of each quoted source. Of its demo programs,
 only the plain modules are part of the core. An argument such as `replica.c:2` adds any other file. The remaining files
-are listed by folder, as not taught. The README describes each folder that has such files in a comment:
+are listed by folder, as not taught. The same page describes each folder that has such files in a comment:
 
     <!-- folder extras/: the row cache and the pushdown hooks -->
 """
@@ -12,6 +12,7 @@ import re
 import layout
 import owners
 from chapter import Chapter, Trouble, names, read
+from pages import reading_page
 
 DESCRIPTION = re.compile(r"^<!-- folder (\S+)/: (.+?) -->$", re.M)
 
@@ -46,7 +47,7 @@ def lesson_lines(root: str, core: dict[str, int]) -> list[str]:
 
 
 def folder_lines(root: str, core: dict[str, int]) -> list[str]:
-    descriptions = dict(DESCRIPTION.findall(read(f"{root}/README.md")))
+    descriptions = dict(DESCRIPTION.findall(read(reading_page(os.path.basename(root)))))
     taught = {os.path.relpath(os.path.dirname(path), root) for path in core}
     others = {os.path.relpath(os.path.dirname(path), root) for path in layout.sources(root) if path not in core} - {"."}
     for folder in sorted(others ^ set(descriptions)):

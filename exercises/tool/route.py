@@ -1,4 +1,4 @@
-"""The order of the course's pages: which lie on the short route, and which one comes next."""
+"""The order of the course's pages: which are required, and which one comes next."""
 from __future__ import annotations
 
 import functools
@@ -10,7 +10,8 @@ from course_map import ROUTE
 from pages import lesson_files
 
 FIRST_PAGE = "exercises/warmup/README.md"
-LAST_PAGE = "final/real-applications.md"
+LAST_PAGE = "final/README.md"
+APPLICATIONS = "final/real-applications.md"  # the last optional page
 
 
 class Stop(NamedTuple):
@@ -30,13 +31,13 @@ def stops() -> dict[str, Stop]:
         for path in lesson_files(name):
             lesson = int(os.path.basename(path).partition("-")[0])
             found.append(Stop(path, number, lesson, lesson not in ROUTE.get(number, [])))
-    found += [Stop("final/README.md", "final", None, False), Stop(FINAL_LESSON, "final", 1, 1 not in ROUTE["final"]),
-              Stop(LAST_PAGE, "final", None, False)]
+    found += [Stop(LAST_PAGE, "final", None, False), Stop(FINAL_LESSON, "final", 1, True),
+              Stop(APPLICATIONS, "final", None, True)]
     return {stop.path: stop for stop in found}
 
 
 def lessons() -> list[str]:
-    """The pages of the lessons on the short route, in its order."""
+    """The pages of the required lessons, in order."""
     return [Chapter(number).lesson(step) for number, steps in ROUTE.items() for step in steps]
 
 
@@ -49,38 +50,24 @@ def stops_after(path: str) -> list[Stop]:
     return list(stops().values())[position + 1:]
 
 
-def next_on_route(path: str) -> Stop:
-    return next(stop for stop in stops_after(path) if not stop.is_optional)
+def next_required(path: str) -> str | None:
+    return next((stop.path for stop in stops_after(path) if not stop.is_optional), None)
 
 
-def next_stop(path: str) -> Stop:
-    """A reader who has chosen an optional page continues with that chapter, and rejoins the route at its end."""
-    following = stops_after(path)[0]
-    if is_optional(path) and following.chapter == stops()[path].chapter:
-        return following
-    return next_on_route(path)
-
-
-def new_node_after(path: str) -> str | None:
-    """The last section of the chapter's overview, if the reader leaves a chapter of the route after this lesson."""
-    here = stops()[path]
-    if here.lesson is None or here.chapter not in ROUTE or next_stop(path).chapter == here.chapter:
-        return None
-    return f"{os.path.dirname(path)}/README.md#the-new-node"
-
-
-def solution_to_read(path: str) -> str | None:
-    """The solution of a plain module is part of the route."""
-    folder, name = os.path.split(path)
-    here = stops()[path]
-    is_plain = here.lesson is not None and here.chapter in ROUTE and Chapter(here.chapter).is_plain(here.lesson)
-    return f"{folder}/solutions/{name}" if is_plain else None
-
-
-def skipped_after(path: str) -> list[Stop]:
-    """The optional pages between this one and the next: the first in each chapter."""
+def next_page(path: str) -> str | None:
+    """A reader who has chosen an optional page continues with that chapter, and rejoins the course at its end."""
     later = stops_after(path)
-    first: dict[str, Stop] = {}
-    for stop in later[:later.index(next_stop(path))]:
-        first.setdefault(stop.chapter, stop)
-    return list(first.values())
+    if later and is_optional(path) and later[0].chapter == stops()[path].chapter:
+        return later[0].path
+    return next_required(path)
+
+
+def ends_chapter(path: str) -> bool:
+    """Whether this is the last required lesson of its chapter."""
+    here = stops()[path]
+    return not here.is_optional and here.lesson is not None and here.lesson == ROUTE[here.chapter][-1]
+
+
+def place(path: str) -> str:
+    """A required lesson's place in the course, such as "9 of 28"."""
+    return f"{lessons().index(path) + 1} of {len(lessons())}"

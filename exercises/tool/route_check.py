@@ -1,4 +1,4 @@
-"""Finds pages on the short route that require an optional lesson. `make lint` runs it.
+"""Finds required pages that depend on an optional lesson. `make lint` runs it.
 
 A lesson requires another if its tests call that lesson's functions. Whether its text relies on another cannot be
 computed, so the author must decide: a sentence that refers to an optional page has to say "optional".
@@ -25,7 +25,7 @@ def exercise_problems(chapter: Chapter) -> Iterator[Problem]:
     for lesson in solved:
         skipped = [needed for needed in chapter.needs(lesson) if needed not in solved]
         if skipped:
-            yield chapter.lesson(lesson), 1, f"its tests need {chapter.in_words(*skipped)}, which the route skips"
+            yield chapter.lesson(lesson), 1, f"its tests need {chapter.in_words(*skipped)}, which is optional"
 
 
 def pages_named(sentence: str, here: route.Stop) -> Iterator[str]:
@@ -45,7 +45,7 @@ def text_problems(page: Page) -> Iterator[Problem]:
             continue
         line = text.count("\n", 0, sentence.start()) + 1
         for path in filter(route.is_optional, pages_named(sentence[0], route.stops()[page.path])):
-            yield page.path, line, f'the route skips {path}: explain here what is needed, and call that page "optional"'
+            yield page.path, line, f'the course skips {path}: explain here what is needed, and call that page "optional"'
 
 
 def problems() -> Iterator[Problem]:

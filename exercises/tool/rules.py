@@ -10,15 +10,16 @@ import re
 import cfile
 from blocks import excerpt_lines, holes_of
 import layout
+import route
 from chapter import Trouble, read, source_of, with_holes
 from excerpts import LANGUAGES, SPEC, find
-from pages import lesson_files, lessons_of
+from pages import Page, lesson_files, lessons_of, reading_page
 from terminal import MORE, SHELL
 from transcripts import parse_options, parse_steps
 
 SECTIONS = ["The problem", "What you will be able to do", "The idea", "Predict before you run", "The contract",
-            "Your turn", "Try it", "One way to write it", "What real systems do", "Questions"]
-WORDS = (1200, 2200)
+            "Your turn", "Try it", "One way to write it", "What real systems do", "Questions", "The new node"]
+WORDS_MAX = 2200
 EXCERPT_LINES_MAX = 400
 CONTRACT_EXCERPTS_MAX = 5  # of a lesson whose solution has a page
 WALK = "One way to write it"
@@ -110,8 +111,8 @@ def check_overview(page):
     """A chapter with lesson files names them, and its core files, in generated blocks."""
     if page.is_lesson or page.path != f"chapters/{page.chapter}/README.md" or not lesson_files(page.chapter):
         return
-    for name in ("lessons", "reading"):
-        if name not in [block.name for block in page.blocks]:
+    for name, holder in ("lessons", page), ("reading", Page(reading_page(page.chapter))):
+        if name not in [block.name for block in holder.blocks]:
             page.complain(1, f"the overview of a chapter with lessons has a block `<!-- table: {name} -->`", mend=False)
     numbers = [lesson.lesson for lesson in lessons_of(page.chapter)]
     steps = sorted({hole.step for hole in holes_of(page.chapter)})
@@ -127,7 +128,9 @@ def has_solution(page):
 
 
 def sections(page):
-    return [title for title in SECTIONS if title != WALK or not has_solution(page)]
+    has_ending = page.path in route.stops() and route.ends_chapter(page.path) and page.chapter != "00-start"
+    left_out = {WALK: has_solution(page), "The new node": not has_ending}
+    return [title for title in SECTIONS if not left_out.get(title)]
 
 
 def check_solution(page):
@@ -243,8 +246,8 @@ def check_tasks(page):
 
 
 def check_size(page):
-    if not WORDS[0] <= page.words <= WORDS[1]:
-        page.complain(1, f"{page.words} words of prose; a lesson has {WORDS[0]} to {WORDS[1]}", mend=False)
+    if page.words > WORDS_MAX:
+        page.complain(1, f"{page.words} words of prose; a lesson has at most {WORDS_MAX}", mend=False)
     lines = excerpt_lines(page)
     if lines > EXCERPT_LINES_MAX:
         page.complain(1, f"{lines} lines of excerpts; a lesson has at most {EXCERPT_LINES_MAX}", mend=False)

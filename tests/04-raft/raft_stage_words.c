@@ -211,17 +211,19 @@ static void tell_bare(const struct stage *stage, const struct act *act, const st
     }
 }
 
-/* Decisions about the message itself say more than that it came. */
+/* Decisions about the message itself say more than that it came. Each later decision gets a
+ * sentence of its own, so that it does not read as part of the previous one's reason. */
 static bool tell_decisions(const struct stage *stage, bool told, struct buf *out) {
+    bool decided = false;
     for (size_t i = 0; i < stage->decision_count; i++) {
         if (stage->decisions[i].type == RAFT_CUTS_LOG) continue; /* see tell_cut */
         struct buf text = BUF_INIT;
         raft_decision_text(&stage->decisions[i], &text);
-        size_t skip = told ? strlen("node N") : 0;
-        if (told) buf_append_string(out, ", and");
+        size_t skip = told && !decided ? strlen("node N") : 0;
+        if (told) buf_append_string(out, decided ? ". Then " : ", and");
         buf_append(out, text.data + skip, text.len - skip);
         buf_deinit(&text);
-        told = true;
+        told = decided = true;
     }
     return told;
 }

@@ -81,10 +81,10 @@ def the_menu_shows_the_current_page(site):
         return browser.complaints()
 
 
-def the_footer_leads_from_the_last_lesson_through_the_new_node_to_the_next_chapter(site):
+def the_footer_leads_from_the_last_lesson_to_the_next_chapter(site):
     with Browser() as browser:
-        browser.open(os.path.join(site, "chapters", "03-rpc", "3-the-client-library.html"))
-        for page in "03-rpc/index.html", "04-raft/index.html":
+        browser.open(os.path.join(site, "chapters", "03-rpc", "0-a-service.html"))
+        for page in "04-raft/index.html", "04-raft/1-elections.html":
             browser.click(".md-footer__link--next")
             browser.wait(f"location.pathname.endsWith('{page}') && document.readyState === 'complete'", page)
         return browser.complaints()
@@ -103,5 +103,5 @@ def code_has_enough_contrast_in_both_themes(site):
 
 TESTS = [first_screen_has_one_button_that_begins_the_course, every_page_fits_a_phone,
          search_ranks_phrases_first_and_solutions_last, the_menu_shows_the_current_page,
-         the_footer_leads_from_the_last_lesson_through_the_new_node_to_the_next_chapter,
+         the_footer_leads_from_the_last_lesson_to_the_next_chapter,
          code_has_enough_contrast_in_both_themes]

@@ -52,16 +52,6 @@
     }).observe(menu);
   }
 
-  /* A chapter's last lesson leads back to the end of its overview. From there, the footer goes on to the next chapter. */
-  function continueAfterLessons() {
-    const link = [...document.querySelectorAll("article strong > a")].find((each) => each.parentNode.textContent.startsWith("After the lessons"));
-    const next = document.querySelector(".md-footer__link--next");
-    if (location.hash !== "#the-new-node" || !link || !next) return;
-    next.href = link.href;
-    next.ariaLabel = `Next: ${link.textContent}`;
-    next.querySelector(".md-ellipsis").lastChild.textContent = link.textContent;
-  }
-
   addEventListener("message", ({ source, data }) => {
     for (const film of document.querySelectorAll(".film iframe")) if (source === film.contentWindow) film.style.height = `${data.filmHeight + 1}px`;
   });
@@ -71,7 +61,6 @@
   addEventListener("toggle", fitTables, true); // a table in a fold has no width until the fold opens
   addEventListener("load", fitTables);
   showCurrentPageInMenu();
-  continueAfterLessons();
   mark();
   if (isLesson) {
     let due = 0;
