@@ -15,8 +15,10 @@ import hashlib
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
+import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -188,9 +190,6 @@ class Overlay:
         command = self.command(directory, learners)
         if any(path in files.values() for files in self.sources.values()):
             command += self.more_flags
-        released = f"exercises/{os.path.basename(directory)}/released.h"
-        if learners and os.path.exists(released) and os.path.basename(path) in read(released).split():
-            command += ["-iquote", os.path.dirname(released), "-include", released]  # -iquote: for the digest
         key = hashlib.sha256(" ".join([*command, path]).encode() + b"\0" + read(path).encode())
         for folder in [word for before, word in zip(command, command[1:]) if before == "-iquote"] + \
                 [os.path.dirname(path), "tests/harness"]:
@@ -295,6 +294,23 @@ class Overlay:
         for test, program in zip(tests, wanted):
             test.program = paths[program].result()
         return tests
+
+
+@functools.lru_cache(maxsize=None)
+def compile_command(layer):
+    """For a learner's files. Only the generated headers need to be built."""
+    if (made := run([MAKE, "-s", f"-j{CORES}", "headers"])).returncode != 0:
+        raise Trouble(f"your files could not be checked against today's headers:\n{shortened(made.stdout)}")
+    return [word for word in remembered(f"obj/{layer}/.flags") if word != "-Werror"] + remembered("lists/learner")
+
+
+def compiles(chapter, text):
+    """Whether this text would compile as one of the learner's files."""
+    with tempfile.TemporaryDirectory() as folder:
+        for header in glob.glob(f"{chapter.learner}/*.h"):  # they come before the reference's
+            shutil.copy(header, folder)
+        write(f"{folder}/file.c", text)
+        return run([*compile_command(chapter.source), "-fsyntax-only", f"{folder}/file.c"]).returncode == 0
 
 
 def shortened(text, most=40):

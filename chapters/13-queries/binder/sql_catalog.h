@@ -111,9 +111,7 @@ struct sql_index {
     bool constraint;       /* made by PRIMARY KEY or UNIQUE */
     bool primary;          /* while it is being added: it becomes the key of the rows */
     const char *predicate; /* of a partial index, in SQL; NULL: it has all rows */
-    /* Of an inverted index it is never true, so that code which knows only ordered indexes neither
-     * writes nor reads one. The declared predicate is then in `inverted_predicate`. */
-    const struct sql_expr *bound_predicate, *inverted_predicate;
+    const struct sql_expr *bound_predicate;
     uint32_t replaces; /* the id of the index that REINDEX rebuilds as this one; 0: none */
     enum sql_schema_state state;
     enum sql_index_method method;
@@ -125,11 +123,6 @@ struct sql_index {
 };
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };
-
-/* As it was declared; NULL: the index has all rows. */
-static inline const struct sql_expr *sql_index_predicate(const struct sql_index *index) {
-    return index->method == SQL_GIN ? index->inverted_predicate : index->bound_predicate;
-}
 
 /* Privileges (sql_ast_access.h) that one role has given to another. Roles are named by OID. */
 struct sql_grant {

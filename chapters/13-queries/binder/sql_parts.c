@@ -156,7 +156,7 @@ struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *ta
     for (uint32_t i = 1; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         ADD(SQL_PART_INDEX, i, SQL_TEXT_RULE, index->predicate, SQL_UNKNOWN,
-            sql_index_predicate(index));
+            index->bound_predicate);
         for (uint32_t c = 0; c < index->column_count; c++)
             ADD(SQL_PART_INDEX, i, SQL_TEXT_RULE, index->columns[c].expression, SQL_UNKNOWN,
                 index->columns[c].bound);

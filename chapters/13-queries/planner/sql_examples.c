@@ -51,12 +51,12 @@ static bool is_small_constant(const struct sql_expr *expr) {
 const struct sql_expr *sql_examples_column(const struct sql_expr *condition) {
     static const char cheap[] = " ~~ ~~* !~~ !~~* @@ @> <@ && ? ?| ?& -> ->> #> #>> = <> ";
     for (int i = 0; i < OPERATORS_MAX && condition->kind != SQL_EXPR_COLUMN; i++) {
-        const char *op = planner_operator(condition);
+        const char *op = sql_expr_operator(condition);
         if (!op || !sql_is_among(slice_of_string(op), cheap)) return NULL;
         if (!sql_expr_node_is_immutable(condition)) return NULL;
         bool reversed = is_small_constant(condition->args[0]);
         if (!reversed && !is_small_constant(condition->args[1])) return NULL;
-        condition = planner_strip(condition->args[reversed]);
+        condition = sql_expr_strip_widening(condition->args[reversed]);
     }
     return condition->kind == SQL_EXPR_COLUMN ? condition : NULL;
 }

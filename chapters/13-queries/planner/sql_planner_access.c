@@ -48,7 +48,7 @@ static const struct sql_expr **indexed_exprs(struct planner *planner, uint32_t r
     for (uint32_t i = 0; i < index->column_count; i++) {
         const struct sql_index_column *column = &index->columns[i];
         exprs[i] = column->bound != NULL
-                       ? planner_strip(of_relation(planner, column->bound, relation))
+                       ? sql_expr_strip_widening(of_relation(planner, column->bound, relation))
                        : column_of(planner, relation, column->column);
     }
     return exprs;
@@ -58,7 +58,7 @@ static const struct sql_expr **indexed_exprs(struct planner *planner, uint32_t r
 
 /* Is `wanted` true of every row of which `known` is? `x > 7` implies `x > 5`. */
 static bool implies(const struct sql_expr *known, const struct sql_expr *wanted) {
-    return planner_implies(known, wanted);
+    return sql_expr_implies(known, wanted);
 }
 
 /* Do the conditions let through only rows that the index has? Those that say exactly what
@@ -183,7 +183,7 @@ static bool is_sorted(struct planner *planner, const struct access *access, bool
     bool directed = false;
     for (uint32_t i = 0; i < select->order_count; i++) {
         const struct sql_sort_key *sort = &select->order[i];
-        const struct sql_expr *expr = planner_strip(select->outputs[sort->column].expr);
+        const struct sql_expr *expr = sql_expr_strip_widening(select->outputs[sort->column].expr);
         if (is_fixed(list, count, expr)) continue;
         while (at < count && list[at].fixed)
             at++;
@@ -218,7 +218,7 @@ static bool may_skip_nulls(const struct planner *planner, struct access *access)
         if (access->taken[i]) return true;
     }
     return planner->skips_nulls &&
-           sql_expr_equal(indexed, planner_strip(planner->select->outputs[0].expr));
+           sql_expr_equal(indexed, sql_expr_strip_widening(planner->select->outputs[0].expr));
 }
 
 /* ---- the choice ------------------------------------------------------------------------------ */
@@ -327,16 +327,16 @@ static void consider_index(struct planner *planner, const struct sql_index *inde
     if (other.cost < best->cost) *best = other;
 }
 
-/* The same for an inverted index, which consider_index takes for a partial one without rows. */
+/* The same for an inverted index. */
 static void consider_inverted(struct planner *planner, const struct sql_index *index,
                               struct candidate *best) {
     uint32_t relation = best->access.relation;
     if (index->method != SQL_GIN || index->state != SQL_PUBLIC) return;
     struct candidate other = candidate_of(planner, relation, index);
     other.access.needed = needed_columns(planner, &other.access); /* also by the recheck */
-    if (index->inverted_predicate != NULL &&
+    if (index->bound_predicate != NULL &&
         !has_all_rows(planner, &other.access,
-                      of_relation(planner, index->inverted_predicate, relation)))
+                      of_relation(planner, index->bound_predicate, relation)))
         return;
     other.access.indexed = indexed_exprs(planner, relation, index);
     if (!planner_find_search(planner, &other.access)) return;
@@ -381,7 +381,8 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     try_index(planner, &best, for_write);
     uint32_t usable = may_use(planner, relation, SQL_SWITCH_INDEXSCAN) ? table->index_count : 1;
     for (uint32_t i = 1; i < usable && planner_pass(planner); i++)
-        consider_index(planner, &table->indexes[i], for_write, &best);
+        if (table->indexes[i].method != SQL_GIN)
+            consider_index(planner, &table->indexes[i], for_write, &best);
     for (uint32_t i = 1; i < table->index_count && planner_may(planner, SQL_SWITCH_BITMAPSCAN); i++)
         consider_inverted(planner, &table->indexes[i], &best);
     struct planned out = best.scan;

@@ -74,7 +74,7 @@ static double indexed_rows_cost(const struct sql_plan_scan *scan, double rows) {
 static double entries_read(const struct sql_plan_scan *scan, double rows) {
     double all = scan->table->rows;
     rows *= selectivity_of_ranges(scan);
-    if (all > 0 && sql_index_predicate(scan->index))
+    if (all > 0 && scan->index->bound_predicate)
         rows = all * selectivity_with_predicate(scan, rows / all);
     return at_least_one(rows);
 }
@@ -90,7 +90,7 @@ static bool is_full_scan(const struct sql_plan_scan *scan) {
 }
 
 bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan) {
-    bool bounded = !is_full_scan(scan) || scan->bounds.not_null || sql_index_predicate(scan->index);
+    bool bounded = !is_full_scan(scan) || scan->bounds.not_null || scan->index->bound_predicate;
     return bounded && !scan->points && !scan->lookup && scan->table->id < SQL_SYSTEM_TABLES;
 }
 
@@ -140,7 +140,7 @@ static void estimate_scan(struct sql_plan *plan) {
     /* Nothing is pushed down to an index. A sort would need its rows at the gateway too. */
     if (scan->index_only && !scan->ordered && !favors_index(scan)) plan->cost += LOOKUP_COST * rows;
     if (scan->discouraged && is_full_scan(scan) && !bounds->not_null && !scan->ordered &&
-        !scan->index_only && !sql_index_predicate(scan->index))
+        !scan->index_only && !scan->index->bound_predicate)
         plan->cost += PLANNER_DISABLED_COST;
     plan->rows = at_least_one(rows * filter_fraction(scan));
 }
@@ -161,7 +161,7 @@ struct key_estimate {
 static struct key_estimate estimate_key(const struct planner *planner, const struct sql_expr *side,
                                         const struct sql_plan *input) {
     struct key_estimate unknown = {input->rows, input->rows};
-    side = planner_strip(side);
+    side = sql_expr_strip_widening(side);
     if (side->kind != SQL_EXPR_COLUMN || side->column.relation >= planner->select->relation_count)
         return unknown;
     const struct bound_relation *relation = &planner->select->relations[side->column.relation];
@@ -399,7 +399,8 @@ static double share_skipped(const struct sql_plan_scan *scan, struct sql_expr *f
     for (uint32_t i = 0; filter->kind == SQL_EXPR_AND && i < filter->arg_count; i++)
         share = larger(share, share_skipped(scan, filter->args[i], select));
     struct comparison test = planner_comparison(filter);
-    const struct sql_expr *key = planner_strip(select->outputs[select->order->column].expr);
+    const struct sql_expr *key =
+        sql_expr_strip_widening(select->outputs[select->order->column].expr);
     bool is_start = test.op[0] == (scan->reverse ? '<' : '>') && strcmp(test.op, "<>") != 0 &&
                     sql_expr_equal(test.side, key);
     return is_start ? 1 - selectivity_of_condition(scan, filter) : share;

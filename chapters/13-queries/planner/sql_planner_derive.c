@@ -63,7 +63,7 @@ void planner_add_folded(struct planner *planner, struct sql_expr *expr) {
 /* a = b between columns of one type, of two relations. */
 static bool is_equivalence(const struct conjunct *conjunct) {
     const struct sql_expr *expr = conjunct->expr;
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (op == NULL || strcmp(op, "=") != 0) return false;
     const struct sql_expr *a = expr->args[0];
     const struct sql_expr *b = expr->args[1];
@@ -74,7 +74,7 @@ static bool is_equivalence(const struct conjunct *conjunct) {
 /* Which argument of a comparison with runtime constants is the column: its index, or -1. */
 static int compared_column(const struct sql_expr *expr) {
     bool in = expr->kind == SQL_EXPR_IN && !expr->negated;
-    const char *op = in ? "=" : planner_operator(expr);
+    const char *op = in ? "=" : sql_expr_operator(expr);
     if (op == NULL || strpbrk(op, "=<>") == NULL || strlen(op) > 2 || strcmp(op, "<>") == 0) {
         return -1;
     }
@@ -105,10 +105,10 @@ static void derive(struct planner *planner, const struct sql_expr *condition, in
 static bool is_safe_test(const struct sql_expr *expr) {
     bool unary = expr->kind == SQL_EXPR_IN || expr->kind == SQL_EXPR_IS_NULL;
     const struct sql_expr *side = unary ? expr->args[0] : planner_comparison(expr).side;
-    if (!side || planner_strip(side)->kind != SQL_EXPR_COLUMN) return false;
+    if (!side || sql_expr_strip_widening(side)->kind != SQL_EXPR_COLUMN) return false;
     uint32_t constants = 0;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
-        enum sql_expr_kind kind = planner_strip(expr->args[i])->kind;
+        enum sql_expr_kind kind = sql_expr_strip_widening(expr->args[i])->kind;
         constants += kind == SQL_EXPR_CONST || kind == SQL_EXPR_PARAM;
     }
     return constants + 1 == expr->arg_count;

@@ -37,7 +37,7 @@ static struct sql_expr *like_end(struct planner *planner, const struct sql_expr 
     struct sql_build build = {.arena = planner->arena};
     const struct sql_expr *text = like->args[0], *pattern = like->args[1];
     uint8_t *prefix;
-    if (text->type != SQL_TEXT || !sql_expr_equal(planner_strip(text), side)) return NULL;
+    if (text->type != SQL_TEXT || !sql_expr_equal(sql_expr_strip_widening(text), side)) return NULL;
     if (pattern->kind != SQL_EXPR_CONST || pattern->constant.is_null) return NULL;
     size_t len = like_prefix(planner->arena, pattern->constant.text, &prefix);
     if (!low) len = text_behind(prefix, len);
@@ -79,7 +79,7 @@ static struct sql_expr *date_end(struct planner *planner, struct sql_expr *times
 
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
                                      const struct sql_expr *side, bool low) {
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     struct sql_expr *end = NULL;
     if (op && strcmp(op, "~~") == 0) return like_end(planner, expr, side, low);
     for (uint32_t i = 0; expr->kind == SQL_EXPR_AND && i < expr->arg_count && !end; i++)

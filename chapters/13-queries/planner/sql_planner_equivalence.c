@@ -21,8 +21,9 @@ static bool equates_columns(const struct conjunct *conjunct) {
     if (conjunct->used || conjunct->equivalence || !planner_is_hashable(conjunct->expr))
         return false;
     struct sql_expr **sides = conjunct->expr->args;
-    return sides[0]->type == sides[1]->type && planner_strip(sides[0])->kind == SQL_EXPR_COLUMN &&
-           planner_strip(sides[1])->kind == SQL_EXPR_COLUMN;
+    return sides[0]->type == sides[1]->type &&
+           sql_expr_strip_widening(sides[0])->kind == SQL_EXPR_COLUMN &&
+           sql_expr_strip_widening(sides[1])->kind == SQL_EXPR_COLUMN;
 }
 
 /* Its index; set->count if it is no member. */

@@ -171,18 +171,8 @@ bool planner_may_copy(struct sql_expr *expr) {
            !sql_expr_any(expr, is_correlated_query);
 }
 
-const struct sql_expr *planner_strip(const struct sql_expr *expr) {
-    return sql_expr_strip_widening(expr);
-}
-
-const char *planner_operator(const struct sql_expr *expr) { return sql_expr_operator(expr); }
-
-bool planner_implies(const struct sql_expr *known, const struct sql_expr *wanted) {
-    return sql_expr_implies(known, wanted);
-}
-
 bool planner_is_hashable(const struct sql_expr *expr) {
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (!op || strcmp(op, "=") != 0) return false;
     enum sql_type left = expr->args[0]->type, right = expr->args[1]->type;
     return left == right || (sql_type_is_integer(left) && sql_type_is_integer(right));

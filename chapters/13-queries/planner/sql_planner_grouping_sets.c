@@ -32,7 +32,7 @@ static bool is_added(const struct sql_expr *parent, uint32_t i) {
     enum sql_type from = arg->args[0]->type;
     bool widens = from == SQL_DATE || from == SQL_TIMESTAMP || from == SQL_FLOAT4 ||
                   sql_type_is_integer(arg->type);
-    return widens && planner_operator(parent);
+    return widens && sql_expr_operator(parent);
 }
 
 static bool has_grouped_arguments(const struct bound_select *select, struct pace *pace,

@@ -102,7 +102,7 @@ static void concat_columns(struct planner *planner, const struct planned *left,
 /* Is it an equality between the two? Then *a is over `left`, *b over `right`. */
 static bool is_join_key(const struct conjunct *conjunct, relation_set left, relation_set right,
                         const struct sql_expr **a, const struct sql_expr **b) {
-    const char *op = planner_operator(conjunct->expr);
+    const char *op = sql_expr_operator(conjunct->expr);
     if (conjunct->used || op == NULL || strcmp(op, "=") != 0) return false;
     *a = conjunct->expr->args[0];
     *b = conjunct->expr->args[1];

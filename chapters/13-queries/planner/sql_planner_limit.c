@@ -47,7 +47,7 @@ static struct sql_expr *rows_wanted(struct planner *planner) {
 static bool sorts_as_column(const struct sql_expr *value) {
     bool may_strip =
         sql_type_is_integer(value->type) || value->type == SQL_TEXT || value->type == SQL_VARCHAR;
-    return (may_strip ? planner_strip(value) : value)->kind == SQL_EXPR_COLUMN;
+    return (may_strip ? sql_expr_strip_widening(value) : value)->kind == SQL_EXPR_COLUMN;
 }
 
 void planner_sink_limit(struct planner *planner, struct bound_select *query,

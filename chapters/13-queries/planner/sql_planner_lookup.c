@@ -67,7 +67,7 @@ static struct sql_plan *plan_lookup(struct lookup *lookup, uint32_t *taken, bool
         offered > 0 ? planner_scan_again(table, lookup->inner, true).plan : NULL;
     for (uint32_t i = 0; scan && i < offered; i++) {
         if (!table->conjuncts[i].used) continue;
-        const char *op = planner_operator(table->conjuncts[i].expr);
+        const char *op = sql_expr_operator(table->conjuncts[i].expr);
         *equal &= op && strcmp(op, "=") == 0;
         (*taken)++;
     }
@@ -127,7 +127,7 @@ static struct planner *keys_below(const struct planner *planner, const struct pl
         struct sql_expr *key = planner->conjuncts[i].expr;
         if (planner->conjuncts[i].used || !planner_is_hashable(key)) continue;
         bool first = (planner_relations(key->args[1]) & inner->relations) == 0;
-        const struct sql_expr *column = planner_strip(key->args[!first]);
+        const struct sql_expr *column = sql_expr_strip_widening(key->args[!first]);
         if ((planner_relations(key->args[first]) & inner->relations) != 0 ||
             column->kind != SQL_EXPR_COLUMN || column->column.relation != relation ||
             column->column.index >= count)

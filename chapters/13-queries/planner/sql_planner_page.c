@@ -134,7 +134,7 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
 
 static bool is_no_pattern(void *arg, struct sql_expr *node) {
     (void)arg;
-    const char *op = planner_operator(node);
+    const char *op = sql_expr_operator(node);
     return !op || op[0] != '~';
 }
 

@@ -43,12 +43,12 @@ static bool is_comparison(const char *op) {
 }
 
 struct comparison planner_comparison(const struct sql_expr *expr) {
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (!op || !is_comparison(op)) return (struct comparison){.op = ""};
     if (sql_expr_is_runtime_constant(expr->args[1]))
-        return (struct comparison){op, planner_strip(expr->args[0]), expr->args[1]};
+        return (struct comparison){op, sql_expr_strip_widening(expr->args[0]), expr->args[1]};
     if (!sql_expr_is_runtime_constant(expr->args[0])) return (struct comparison){.op = ""};
-    return (struct comparison){mirrored(op), planner_strip(expr->args[1]), expr->args[0]};
+    return (struct comparison){mirrored(op), sql_expr_strip_widening(expr->args[1]), expr->args[0]};
 }
 
 static bool match_comparison(struct planner *planner, const struct sql_expr *expr,
@@ -67,7 +67,7 @@ static bool match_in(const struct sql_expr *expr, const struct sql_expr *indexed
                      struct key_term *out) {
     bool any = expr->kind == SQL_EXPR_QUANTIFIED && sql_expr_is_membership(expr);
     if ((expr->kind != SQL_EXPR_IN && !any) || expr->negated) return false;
-    if (!sql_expr_equal(planner_strip(expr->args[0]), indexed)) return false;
+    if (!sql_expr_equal(sql_expr_strip_widening(expr->args[0]), indexed)) return false;
     for (uint32_t i = 1; i < expr->arg_count; i++) {
         if (!is_key_value(expr->args[i], indexed->type)) return false;
     }
@@ -104,7 +104,7 @@ static bool match_null(struct planner *planner, const struct sql_expr *expr,
                        const struct sql_expr *indexed, struct key_term *out) {
     struct sql_build build = {.arena = planner->arena};
     if (expr->kind != SQL_EXPR_IS_NULL || expr->negated) return false;
-    if (!sql_expr_equal(planner_strip(expr->args[0]), indexed)) return false;
+    if (!sql_expr_equal(sql_expr_strip_widening(expr->args[0]), indexed)) return false;
     *out = (struct key_term){.op = "=", .count = 1, .is_null = true};
     out->args = ARENA_ARRAY(planner->arena, struct sql_expr *, 1);
     out->args[0] = sql_build_const(&build, sql_datum_null(indexed->type), 0);
@@ -143,7 +143,7 @@ bool planner_is_available(const struct planner *planner, const struct access *ac
 static uint32_t find_equality(struct planner *planner, const struct access *access,
                               const struct sql_expr *indexed, struct key_term *out) {
     uint32_t best = UINT32_MAX;
-    if (access->index->method == SQL_HASH) indexed = planner_strip(indexed->args[0]);
+    if (access->index->method == SQL_HASH) indexed = sql_expr_strip_widening(indexed->args[0]);
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct key_term term;
         if (!planner_is_available(planner, access, i)) continue;

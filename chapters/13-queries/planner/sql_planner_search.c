@@ -36,12 +36,12 @@ static bool match(const struct access *access, uint32_t column, const struct sql
                   uint32_t side, struct sql_search_condition *out) {
     const struct sql_index_column *indexed = &access->index->columns[column];
     enum sql_gin_class class = sql_gin_class_of(indexed);
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (op != NULL && side == 1) op = commutator(op);
     if (op == NULL || !sql_is_among(slice_of_string(op), operators[class])) return false;
     const struct sql_expr *value = expr->args[side];
     struct sql_expr *operand = expr->args[1 - side];
-    if (!sql_expr_equal(planner_strip(value), access->indexed[column])) return false;
+    if (!sql_expr_equal(sql_expr_strip_widening(value), access->indexed[column])) return false;
     if (!sql_expr_is_runtime_constant(operand) || !planner_may_copy(operand)) return false;
     if (!are_alike(value->type, indexed->type.type)) return false;
     bool compares_keys = class == SQL_GIN_SCALAR || class == SQL_GIN_ARRAY;

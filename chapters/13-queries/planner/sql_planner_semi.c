@@ -21,7 +21,7 @@ static const struct sql_expr *asking_part(const struct sql_expr *expr) {
 }
 
 static bool is_at_least_one(const struct sql_expr *limit) {
-    if (limit != NULL) limit = planner_strip(limit);
+    if (limit != NULL) limit = sql_expr_strip_widening(limit);
     return limit == NULL || (limit->kind == SQL_EXPR_CONST && !limit->constant.is_null &&
                              limit->constant.integer > 0);
 }
@@ -134,12 +134,12 @@ static void decorrelate(struct unnest *unnest, bool negated) {
 static bool is_keyed(const struct planner *planner, uint32_t relation) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         const struct sql_expr *expr = planner->conjuncts[i].expr;
-        const char *op = planner_operator(expr);
+        const char *op = sql_expr_operator(expr);
         if (op == NULL || strcmp(op, "=") != 0) return false;
         /* One side must be known without the query: u.x = u.y + t.a is true of many rows of u. */
         bool left_is_known = !(planner_relations(expr->args[0]) >> relation & 1);
         if (!left_is_known && planner_relations(expr->args[1]) >> relation & 1) return false;
-        const struct sql_expr *side = planner_strip(expr->args[left_is_known]);
+        const struct sql_expr *side = sql_expr_strip_widening(expr->args[left_is_known]);
         if (side->kind != SQL_EXPR_COLUMN || side->column.relation != relation) return false;
     }
     return true;

@@ -15,7 +15,7 @@ static bool only_compares(const struct sql_expr *expr);
 /* Does the node give equal arguments the same result? */
 static bool is_comparing(const struct sql_expr *expr) {
     enum sql_expr_kind kind = expr->kind;
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     return kind == SQL_EXPR_AND || kind == SQL_EXPR_OR || kind == SQL_EXPR_NOT ||
            kind == SQL_EXPR_IS_NULL || kind == SQL_EXPR_IN || (op && strstr("<= >= <>", op)) ||
            (kind == SQL_EXPR_QUANTIFIED && only_compares(expr->quantified.test));
@@ -23,7 +23,8 @@ static bool is_comparing(const struct sql_expr *expr) {
 
 /* Is it made of =, <, IN and the like, of columns and of what is known beforehand? */
 static bool only_compares(const struct sql_expr *expr) {
-    if (planner_strip(expr)->kind == SQL_EXPR_COLUMN || sql_expr_is_runtime_constant(expr))
+    if (sql_expr_strip_widening(expr)->kind == SQL_EXPR_COLUMN ||
+        sql_expr_is_runtime_constant(expr))
         return true;
     bool compares = is_comparing(expr);
     for (uint32_t i = 0; i < expr->arg_count && compares; i++)
@@ -65,7 +66,7 @@ static bool is_known_early(void *arg, struct sql_expr *node) {
     if (query->distinct_on_count > 0 && !is_in_distinct_on(query, node->column.index)) return false;
     for (uint32_t i = 0; query->windowed && i < query->output_count; i++)
         if (!sql_expr_walk(query->outputs[i].expr, partitions_by, value)) return false;
-    if (planner_strip(value)->kind == SQL_EXPR_COLUMN) return true;
+    if (sql_expr_strip_widening(value)->kind == SQL_EXPR_COLUMN) return true;
     return sinking->small && planner_size(value) <= PLANNER_SMALL_NODES && planner_may_copy(value);
 }
 
@@ -117,7 +118,7 @@ static bool is_of_keys(const struct bound_select *select, struct pace *pace,
     if (key >= 0)
         return bound_always_groups_by(select, (uint32_t)key) &&
                (compared || equal_means_identical(expr->type));
-    compared &= is_comparing(expr) || planner_strip(expr) != expr;
+    compared &= is_comparing(expr) || sql_expr_strip_widening(expr) != expr;
     bool is = expr->kind != SQL_EXPR_AGGREGATE && expr->kind != SQL_EXPR_COLUMN;
     for (uint32_t i = 0; i < expr->arg_count && is; i++)
         is = is_of_keys(select, pace, expr->args[i], planner_argument_key(select, pace, expr, i),

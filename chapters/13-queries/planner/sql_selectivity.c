@@ -177,7 +177,7 @@ static double comparison_fraction(const struct sql_plan_scan *scan, struct compa
 
 /* Whoever has built an inverted index expects its operators to select few rows. */
 static bool is_search(const struct sql_plan_scan *scan, const struct sql_expr *expr) {
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     return op && sql_is_among(slice_of_string(op), " @@ @> <@ && ? ?| ?& % ~~* ") &&
            sql_table_has_inverted(scan->table);
 }
@@ -185,7 +185,8 @@ static bool is_search(const struct sql_plan_scan *scan, const struct sql_expr *e
 /* The rows for which a test of `side` is false, given those for which it is true. */
 static double opposite_fraction(const struct sql_plan_scan *scan, const struct sql_expr *side,
                                 double fraction) {
-    const struct sql_column_statistics *column = statistics_for(scan, planner_strip(side));
+    const struct sql_column_statistics *column =
+        statistics_for(scan, sql_expr_strip_widening(side));
     return larger(0, 1 - fraction - (column ? column->nulls : 0));
 }
 
@@ -201,11 +202,11 @@ static double example_fraction(const struct sql_plan_scan *scan, const struct sq
 
 static double operator_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr,
                                 int64_t *parts_left) {
-    const char *op = planner_operator(expr);
+    const char *op = sql_expr_operator(expr);
     if (!op) return FILTER_FRACTION;
     if (strcmp(op, "<>") == 0) {
         bool reversed = sql_expr_is_runtime_constant(expr->args[0]);
-        const struct sql_expr *side = planner_strip(expr->args[reversed]);
+        const struct sql_expr *side = sql_expr_strip_widening(expr->args[reversed]);
         return opposite_fraction(scan, side,
                                  equal_fraction(statistics_for(scan, side), expr->args[!reversed]));
     }
@@ -228,7 +229,8 @@ static double part_fraction(const struct sql_plan_scan *scan, const struct sql_e
                             int64_t *parts_left) {
     if (*parts_left <= 0) return FILTER_FRACTION;
     *parts_left -= expr->kind == SQL_EXPR_IN ? expr->arg_count / 8 + 1 : 1;
-    const struct sql_expr *side = expr->arg_count > 0 ? planner_strip(expr->args[0]) : expr;
+    const struct sql_expr *side =
+        expr->arg_count > 0 ? sql_expr_strip_widening(expr->args[0]) : expr;
     const struct sql_column_statistics *column = statistics_for(scan, side);
     double fraction = expr->kind == SQL_EXPR_AND ? 1 : 0;
     switch (expr->kind) {
@@ -257,7 +259,7 @@ static double part_fraction(const struct sql_plan_scan *scan, const struct sql_e
         if (column) {
             fraction = truth_fraction(column, false);
         } else {
-            bool strict = side->kind == SQL_EXPR_IN || planner_operator(side);
+            bool strict = side->kind == SQL_EXPR_IN || sql_expr_operator(side);
             fraction = opposite_fraction(scan, strict ? side->args[0] : side,
                                          part_fraction(scan, side, parts_left));
         }
@@ -272,13 +274,13 @@ static bool is_in_predicate(const void *arg, const struct sql_expr *node) {
     const struct sql_plan_scan *scan = arg;
     if (node->kind != SQL_EXPR_COLUMN) return false;
     uint32_t column = scan->columns ? scan->columns[node->column.index] : node->column.index;
-    return sql_expr_uses_column(sql_index_predicate(scan->index), column);
+    return sql_expr_uses_column(scan->index->bound_predicate, column);
 }
 
 static double predicate_fraction(const struct sql_plan_scan *scan) {
     return selectivity_of_condition(
         &(struct sql_plan_scan){.table = scan->table, .pace = scan->pace},
-        (struct sql_expr *)sql_index_predicate(scan->index));
+        (struct sql_expr *)scan->index->bound_predicate);
 }
 
 double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_expr *condition) {
@@ -288,7 +290,7 @@ double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_exp
     if (!condition) return 1;
     double fraction = part_fraction(&filtered, condition, &parts_left);
     /* What has implied the predicate of a partial index counts among that index's rows. */
-    if (scan->index && scan->table->rows > 0 && sql_index_predicate(scan->index) &&
+    if (scan->index && scan->table->rows > 0 && scan->index->bound_predicate &&
         sql_expr_find(condition, is_in_predicate, scan))
         fraction = smaller(1, fraction / larger(predicate_fraction(scan), 1e-9));
     return fraction;
@@ -343,7 +345,7 @@ static uint32_t bounded_columns(const struct sql_scan_bounds *bounds) {
 }
 
 double selectivity_with_predicate(const struct sql_plan_scan *scan, double bounded) {
-    struct sql_expr *predicate = (struct sql_expr *)sql_index_predicate(scan->index);
+    struct sql_expr *predicate = (struct sql_expr *)scan->index->bound_predicate;
     double fraction = predicate_fraction(scan);
     for (uint32_t i = 0; i < bounded_columns(&scan->bounds); i++) {
         const struct sql_index_column *column = &scan->index->columns[i];

@@ -22,7 +22,7 @@ static bool index_uses(const struct sql_index *index, uint32_t column) {
     }
     for (uint32_t i = 0; i < index->included_count; i++)
         if (index->included[i] == column) return true;
-    return sql_expr_uses_column(sql_index_predicate(index), column);
+    return sql_expr_uses_column(index->bound_predicate, column);
 }
 
 static void plan_scan(struct column_reader *reader, const uint32_t *indexes, uint32_t index_count) {

@@ -117,9 +117,7 @@ enum status sql_catalog_forget_index(struct sql_catalog_view *view, const struct
 }
 
 enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct sql_table *table,
-                                   uint32_t index, bool cascade, struct arena *arena,
-                                   struct sql_error *error) {
-    (void)cascade; /* exercise files pass it */
+                                   uint32_t index, struct arena *arena, struct sql_error *error) {
     struct sql_table *changed = sql_table_copy(arena, table);
     const struct sql_index *gone = &table->indexes[index];
     for (uint32_t i = 0; i < table->index_count; i++)

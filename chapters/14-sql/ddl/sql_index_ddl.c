@@ -163,8 +163,8 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
 static enum status give_up(struct sql_job_slice *slice, struct sql_error *error) {
     uint32_t index;
     TRY(find_built(slice, &index));
-    return sql_catalog_drop_index(&slice->context->catalog, slice->table, index, false,
-                                  slice->arena, error);
+    return sql_catalog_drop_index(&slice->context->catalog, slice->table, index, slice->arena,
+                                  error);
 }
 
 const struct sql_job_kind sql_job_create_index = {"CREATE INDEX", pass, publish, give_up};
@@ -172,14 +172,13 @@ const struct sql_job_kind sql_job_create_index = {"CREATE INDEX", pass, publish,
 /* ---- DROP INDEX ------------------------------------------------------------------------------ */
 
 static enum status drop_from(struct sql_context *context, const struct sql_table *table,
-                             uint32_t id, bool cascade, struct arena *arena,
-                             struct sql_error *error) {
+                             uint32_t id, struct arena *arena, struct sql_error *error) {
     uint32_t i = 0;
     while (table->indexes[i].id != id)
         i++;
     const char *name = table->indexes[i].name;
     if (!table->indexes[i].constraint)
-        return sql_catalog_drop_index(&context->catalog, table, i, cascade, arena, error);
+        return sql_catalog_drop_index(&context->catalog, table, i, arena, error);
     (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                         "cannot drop index %s because constraint %s on table %s requires it", name,
                         name, table->name);
@@ -212,8 +211,8 @@ static enum status find_dropped(struct sql_context *context, const struct ast_re
 }
 
 /* An index that is named twice is gone the second time. */
-static enum status drop_one(struct sql_context *context, struct sql_catalog_name what, bool cascade,
-                            bool alone, struct arena *arena, struct sql_error *error) {
+static enum status drop_one(struct sql_context *context, struct sql_catalog_name what, bool alone,
+                            struct arena *arena, struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     const struct sql_table *table;
     context->catalog.pins = &pins;
@@ -223,7 +222,7 @@ static enum status drop_one(struct sql_context *context, struct sql_catalog_name
         status = sql_lock_for_change(context, table, AST_LOCK_ACCESS_EXCLUSIVE, alone, error);
     for (uint32_t i = 0; status == STATUS_OK && i < table->index_count; i++) {
         if (table->indexes[i].id == what.index_id)
-            status = drop_from(context, table, what.index_id, cascade, arena, error);
+            status = drop_from(context, table, what.index_id, arena, error);
     }
     sql_catalog_pins_release(&pins);
     return status;
@@ -239,8 +238,7 @@ enum status sql_drop_index(struct sql_context *context, const struct ast_drop_in
         TRY(find_dropped(context, &drop->relations[i], drop, &found[i], error));
     for (size_t i = 0; i < drop->relation_count; i++) {
         if (found[i].index_id != 0)
-            TRY(drop_one(context, found[i], drop->cascade, sql_is_alone(context, last), arena,
-                         error));
+            TRY(drop_one(context, found[i], sql_is_alone(context, last), arena, error));
     }
     return STATUS_OK;
 }

@@ -43,7 +43,7 @@ static enum status check_calls(const struct dml *dml, struct sql_error *error) {
         const struct sql_index *index = &table->indexes[i];
         for (uint32_t c = 0; c <= index->column_count; c++) {
             const struct sql_expr *expr =
-                c < index->column_count ? index->columns[c].bound : sql_index_predicate(index);
+                c < index->column_count ? index->columns[c].bound : index->bound_predicate;
             if (inserts || assigns_to(dml->plan, expr))
                 TRY(sql_access_check_calls(dml->context, expr, error));
         }

@@ -8,7 +8,6 @@
 #include "sql_catalog_store.h"
 #include "sql_dml.h"
 #include "sql_gather.h"
-#include "sql_parser.h"
 #include "sql_path.h"
 #include "sql_references.h"
 #include "sql_run.h"
@@ -76,10 +75,7 @@ static enum status find_table(void *arg, const char *schema, const char *name,
 static enum status bind_tree(struct sql_context *context, struct sql_prepared *prepared,
                              const struct sql_inner *inner, struct sql_error *error) {
     struct sql_catalog catalog = {&(struct inner_catalog){context, inner}, find_table};
-    struct ast_script script;
-    if (inner->text)
-        TRY(sql_parse(&prepared->syntax, slice_of_string(inner->text), &script, error));
-    prepared->statement = inner->text ? script.statements[0] : inner->statement;
+    prepared->statement = inner->statement;
     prepared->build = (struct sql_build){
         .arena = &prepared->arena,
         .clock = &context->clock,

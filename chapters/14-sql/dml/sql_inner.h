@@ -17,10 +17,9 @@
 struct bound_statement;
 
 struct sql_inner {
-    /* One of these three. A bound statement is not planned yet, and its caller pins its tables. */
+    /* One of these two. A bound statement is not planned yet, and its caller pins its tables. */
     struct bound_statement *bound;
     const struct ast_statement *statement;
-    const char *text;                                /* only for released exercise files */
     const struct sql_table *tables[TREE_TABLES_MAX]; /* see tree_table; the caller pins them */
     const struct sql_datum *values;                  /* of $1... */
     uint32_t value_count;

@@ -138,7 +138,7 @@ static bool answer_index(const struct question *question, struct buf *out) {
     if (column == 0) {
         struct sql_index shown = *index;
         shown.bound_predicate =
-            system_condition(question->system, table, index->predicate, sql_index_predicate(index));
+            system_condition(question->system, table, index->predicate, index->bound_predicate);
         put_index(out, question->system, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table->schema, table->name));
     } else if (column <= index->column_count) {

@@ -340,7 +340,7 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
         truth(index->state == SQL_PUBLIC), truth(true), text(keys), text(collations), text(classes),
         text(orders), text(expressions(rows->system, table, index)),
         text(sql_expr_text(arena, system_condition(rows->system, table, index->predicate,
-                                                   sql_index_predicate(index)))));
+                                                   index->bound_predicate))));
 }
 
 static void list_indexes(struct system_rows *rows) {

@@ -164,7 +164,8 @@ enum status sql_entry_make(struct sql_entry_maker *maker, uint32_t index,
     buf_clear(&out->key);
     buf_clear(&out->value);
     arena_reset(&maker->scratch);
-    out->present = true;
+    out->present = table->indexes[index].method != SQL_GIN; /* see sql_inverted.h */
+    if (!out->present) return STATUS_OK;
     if (shape->predicate != NULL) {
         struct sql_datum holds;
         TRY(compute(maker, shape->predicate, row, &holds, error));

@@ -1,11 +1,8 @@
 /* sql_inverted.h - what the SQL layer needs from inverted indexes, which 19-search implements.
  *
  * Such an index is one of table->indexes, but a row has many entries in it. sql_entry_make makes
- * none of them (sql_catalog.h). Builds and checks get them from sql_row_entries.h.
+ * none of them. Builds and checks get them from sql_row_entries.h.
  * Each entry ends with its row's key, as in any index that is not unique (row_codec.h).
- *
- * The index has a predicate that is never true. That must stay: released exercise files, with
- * consider_index, sql_row_writer_delete and sql_backfill, skip the index only because of it.
  *
  * All but search_close may suspend. */
 #ifndef CAIRN_SQL_INVERTED_H

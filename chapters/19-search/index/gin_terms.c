@@ -249,9 +249,9 @@ static enum status add_column(struct entry_maker *maker, uint32_t column,
 static enum status make_entries(struct entry_maker *maker, struct sql_entry_list *out,
                                 struct sql_error *error) {
     const struct sql_table *table = maker->table;
-    if (maker->index->inverted_predicate != NULL) {
+    if (maker->index->bound_predicate != NULL) {
         struct sql_datum holds;
-        TRY(compute(maker, maker->index->inverted_predicate, &holds, error));
+        TRY(compute(maker, maker->index->bound_predicate, &holds, error));
         if (holds.is_null || !holds.boolean) return STATUS_OK;
     }
     for (uint32_t k = 0; k < table->key_count; k++)

@@ -27,7 +27,7 @@ static bool uses_column(const struct sql_index *index, uint32_t column) {
         if (own->bound ? sql_expr_uses_column(own->bound, column) : own->column == column)
             return true;
     }
-    return sql_expr_uses_column(index->inverted_predicate, column);
+    return sql_expr_uses_column(index->bound_predicate, column);
 }
 
 /* An update of other columns need not even parse the document. Floats are taken to have changed,
