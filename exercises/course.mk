@@ -22,6 +22,7 @@ warmup:
 	@$(TOOL)/warmup.py
 
 ## learn | make start CH=01 | copy a chapter's exercise to exercises/01-wal/src/, where you edit it
+## learn | make start STAGE=3 STEP=2 | type a project step's given code into your files, and leave its exercises open
 ## learn | make grade CH=01 | run the chapter's tests on your files (LESSON=2 or TEST=name: only those)
 ## learn | make grade CH=02 STACK=1 | the same, on top of your own solutions of the earlier chapters
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)

@@ -32,7 +32,7 @@ OMITTED = re.compile("|".join([
     r"\s(?:Each|Its) command plants [^.]*\.",
     r"\n    make .* MISTAKE=.*\n",
     r"(?m:^(?:<!-- table: run|To step through).*MISTAKE=.*\n)",
-    r"\| `make .*(?:MISTAKE=|project-take|hunt STAGE).*\n",
+    r"\| `make .*(?:MISTAKE=|project-take|hunt STAGE|start STAGE).*\n",
     r"\s(?:If you have none,\s`make project-take|`SRC=reference` grades|This transcript runs the reference)[^.]*\.",
     r" SRC=reference DIR=\$\(mktemp -d\)",
     r"\n.*\]\(solution\.md\)\.\n"]))

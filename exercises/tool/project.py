@@ -17,14 +17,13 @@ import project_run
 import project_steps
 from chapter import Trouble
 from film_cluster import counted
-from project_build import REQUIRED_STAGES, WORK, page_of, write_reference
-from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_scenario,
-                           run_seed, seeds_of)
+from project_build import REQUIRED_STAGES, WORK, folder_of, page_of, write_reference
+from project_grade import Failure, Scenario, check_earlier_stages, describe_unchecked, run_seed, seeds_of
 from project_mistakes import symptom_of
-from project_options import (Options, build, number, run_command, select, select_mistake, source_argument, stage_of,
-                             step_of)
+from project_options import (Options, build, number, run_command, scenarios_of, select, select_mistake,
+                             source_argument, stage_of, step_of)
 from project_report import explain, print_failure
-from project_steps import SOURCES, Checkpoint, Step, describe_next, describe_repair, step_of_test, steps_of
+from project_steps import SOURCES, checkpoint_tests, describe_next, describe_repair, step_of_test, steps_of
 from project_trace import RUNAWAYS, Kind, last_line, read_trace
 
 Outcomes = dict[Scenario, Optional[Failure]]
@@ -96,7 +95,7 @@ def record_results(options: Options, known: list[Scenario], results: list[dict[s
     for stage in sorted({result["stage"] for result in results}):
         verdicts[stage] = {result["name"]: result["passed"] for result in results if result["stage"] == stage}
         if "SRC" not in options and "ROUNDS" not in options:
-            tests = [scenario.name for scenario in known if scenario.stage == stage]
+            tests = [*checkpoint_tests(stage), *(scenario.name for scenario in known if scenario.stage == stage)]
             verdicts[stage] = project_steps.record(stage, tests, verdicts[stage])
     stage = next((result["stage"] for result in results if not result["passed"]), max(verdicts))
     step = step_of(options)
@@ -109,21 +108,15 @@ def record_results(options: Options, known: list[Scenario], results: list[dict[s
     return advice
 
 
-def show_checkpoint(options: Options, step: Step, checkpoint: Checkpoint, seed: int) -> None:
-    """The test only makes the nodes run, so its verdict is not shown."""
-    program = build(options, step.stage, "grader")
-    scenario = next(each for each in list_scenarios(program, with_ungraded=True) if each.name == checkpoint.test)
-    failure = run_scenario(program, scenario, [seed])
+def print_log(program: Path, scenario: Scenario, seed: int) -> None:
+    """What the nodes log in one run of a checkpoint that has passed."""
+    run_seed(program, scenario, seed)
     trace = program.with_name(f"{scenario.name}.trace")
-    events = read_trace(trace)
-    logged = [event for event in events if event.kind in ("log", "crash")]
-    print(textwrap.fill(f"Checkpoint, not graded: {checkpoint.text}", 110), end="\n\n")
+    logged = [event for event in read_trace(trace) if event.kind in ("log", "crash")]
+    print(f"\nThe nodes' logs in `{scenario.name}`, with seed {seed}:")
     for event in logged[:LOG_LINES_SHOWN]:
         print(f"{event.ms / 1000:8.3f} s  {event.text}")
     print(f"{'...' if len(logged) > LOG_LINES_SHOWN else ''}\ntrace: {trace}")
-    if failure and not any(event.kind == "failed" for event in events):
-        print(failure.message)  # the program crashed or hung
-    print(describe_next(step.stage, {}, after=step.number))
 
 
 def grade(options: Options, advises: bool = True) -> int:
@@ -135,13 +128,10 @@ def grade(options: Options, advises: bool = True) -> int:
     stages = [stage_of(options)] if "STAGE" in options else list(REQUIRED_STAGES)
     first_seeds = [number("SEED", word, 0, 10**18) for word in re.split(r"[ ,]+", options.get("SEED", "1"))]
     step = step_of(options)
-    if step and step.checkpoint and options.get("JSON") != "1" and "TEST" not in options:
-        show_checkpoint(options, step, step.checkpoint, first_seeds[0])
-        return 0
     totals: collections.Counter[str] = collections.Counter()
     try:
         program = build(options, stages[-1], "grader")
-        known = [scenario for scenario in list_scenarios(program) if scenario.stage in stages]
+        known = scenarios_of(options, program, stages)
         results, error = run_tests(options, program, select(options, known), first_seeds, totals), None
         next_step = record_results(options, known, results)
     except Trouble as trouble:
@@ -156,6 +146,10 @@ def grade(options: Options, advises: bool = True) -> int:
         print(f"{score} of {len(results)} tests passed.", flush=True)
         if skipped := len(select(options, known)) - len(results):
             print(f"{counted(skipped, 'test')} did not run, because this failure takes long. TEST= runs any one.")
+        if passed and step and step.is_checkpoint:
+            print_log(program, select(options, known)[0], first_seeds[0])
+        for line in [] if passed else project_steps.describe_stubs(folder_of(program)):
+            print(line)
         if passed and (unchecked := describe_unchecked(program, select(options, known))):
             print(unchecked, flush=True)
         if advises and "TEST" not in options:

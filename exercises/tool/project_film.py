@@ -19,7 +19,8 @@ from project_build import build_support, page_of
 from project_events import Event
 from project_grade import Failure, Scenario, list_scenarios, run_scenario, run_seed, seeds_of
 from project_labels import describe, duration, is_visible, listing
-from project_options import Options, build, film_command, number, run_command, select, select_mistake, stage_of, step_of
+from project_options import (Options, build, film_command, number, run_command, scenarios_of, select, select_mistake,
+                             stage_of, step_of)
 from project_record import FOREVER_US, Window, build_replay
 from project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
 from project_report import explain, print_failure
@@ -48,10 +49,10 @@ class Subject:
                 select_mistake(options)
             stage, step = stage_of(options), step_of(options)
             self.program = build(options, stage, "grader")
-            if step and step.checkpoint:
-                options.setdefault("TEST", step.checkpoint.test)
-            self.tests = [each for each in list_scenarios(self.program, "TEST" in options) if each.stage == stage]
-            self.tests = select(options, self.tests) if step and not step.checkpoint else self.tests
+            if step and step.is_checkpoint:
+                options.setdefault("TEST", step.tests[0])
+            self.tests = scenarios_of(options, self.program, [stage])
+            self.tests = select(options, self.tests) if step and not step.is_checkpoint else self.tests
         else:
             raise Trouble("Name a stage or a challenge: make film STAGE=6 REQUEST=COMMIT, or NAME=group-commit.")
         self.tests = select({key: options[key] for key in options if key == "TEST"}, self.tests)

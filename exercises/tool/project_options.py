@@ -14,11 +14,12 @@ from typing import Callable, Sequence
 
 from chapter import BUILD, Trouble
 from project_build import STAGES, WORK, build_program, build_support, write_reference
-from project_grade import Scenario, format_rounds
+from project_grade import Scenario, format_rounds, list_scenarios
 from project_mistakes import apply_edits, find_mistake
 from project_steps import SOURCES, Step, steps_of, tests_of
 
 Options = dict[str, str]
+CHECKPOINT_SEEDS = 100
 
 
 def run_command(command: Callable[[Options], int], arguments: Sequence[str]) -> int:
@@ -84,10 +85,17 @@ def film_command(options: Options, scenario: Scenario, seed: int, rounds: list[i
             ("" if rounds is None else f" ROUNDS={format_rounds(rounds)}") + source_argument(options) + variant)
 
 
+def scenarios_of(options: Options, program: Path, stages: Sequence[int]) -> list[Scenario]:
+    """The tests of these stages. Those of a checkpoint are among them only if STEP= or TEST= asks for them."""
+    step = step_of(options)
+    wanted = {*(step.tests if step else []), options.get("TEST")}
+    return [each if each.seeds else each._replace(seeds=CHECKPOINT_SEEDS)
+            for each in list_scenarios(program, with_ungraded=True)
+            if each.stage in stages and (each.seeds or each.name in wanted)]
+
+
 def select(options: Options, known: list[Scenario]) -> list[Scenario]:
     if step := step_of(options):
-        if step.checkpoint:
-            raise Trouble(f"{step.name.capitalize()} ends in a checkpoint, which is not graded.")
         names = tests_of(step, [scenario.name for scenario in known])
         known = [scenario for scenario in known if scenario.name in names]
     selected = [scenario for scenario in known if options.get("TEST", scenario.name) == scenario.name]

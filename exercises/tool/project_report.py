@@ -49,6 +49,7 @@ LAYOUTS = {
                              [lost_writes, last_turn, last_election, earlier_turns]),
     Kind.CRASH: Layout([UNDONE, LOGGED, STATES], [lost_writes, last_turn, earlier_turns]),
     Kind.NO_PROGRESS: Layout([LOGGED, STATES], [stall]),
+    Kind.NOT_LOGGED: Layout([LOGGED, STATES]),
     Kind.STORM: Layout([STATES], [stall]),
     Kind.CPU_LIMIT: Layout([LOGGED, STATES], [stall]),
     Kind.TOO_SLOW: Layout([], [last_requests]),

@@ -2,6 +2,7 @@
 
 The assembler sees what a reader sees, a caption and a fence. exercises/project/AUTHORING.md describes the format.
 """
+import functools
 import re
 from pathlib import Path
 from typing import NamedTuple
@@ -12,6 +13,9 @@ Sources = dict[str, str]  # the text of each file, by name
 
 SNIPPET = re.compile(r"^\*\*`(?P<file>\w+\.[ch])`\*\*, (?P<place>[^\n]+):\n\n"
                      r"```(?P<language>c|diff)\n(?P<code>.*?)^```$", re.M | re.S)
+COMMENT_OR_STRING = re.compile(r"""/\*[\s\S]*?(?:\*/|\Z)|//.*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""")
+DEFINITION_HEAD = re.compile(r"\s*(?P<head>(?P<kind>struct|enum)\s+(?P<tag>\w+)"
+                             r"|\w[^(=]*\b(?P<function>\w+)\s*\(.*\))\s*", re.S)
 NEAR_LINES = 40  # "near the top" and "near the end"
 
 
@@ -37,22 +41,43 @@ def read_snippets(page: Path) -> list[Snippet]:
                     match["code"].splitlines()) for match in matches]
 
 
-def find_definition(lines: list[str], name: str) -> range:
-    """The lines of a function, or of `struct x` or `enum x`, with the comment above it."""
-    opening = re.compile(rf"{re.escape(name)} \{{" if " " in name else rf"\w[^(=]*\b{re.escape(name)}\(")
-    for first, line in enumerate(lines):
-        if not opening.match(line):
+def blanked(text: str, with_strings: bool = False) -> str:
+    """With spaces in place of the comments, so that everything else keeps its line and column."""
+    def blank(match: re.Match[str]) -> str:
+        return re.sub(r".", " ", match[0]) if with_strings or match[0][0] == "/" else match[0]
+
+    return COMMENT_OR_STRING.sub(blank, text)
+
+
+@functools.cache
+def definitions(text: str) -> dict[str, range]:
+    """The lines of each function, `struct x` and `enum x`, with the comment above it, in any style of layout."""
+    lines, masked = text.split("\n"), blanked(text, with_strings=True)
+    is_comment = [bool(line.strip()) and not code.strip() for line, code in zip(lines, masked.split("\n"))]
+    masked = re.sub(r"^[ \t]*#(?:.*\\\n)*.*", lambda match: re.sub(r".", " ", match[0]), masked, flags=re.M)
+    found: dict[str, range] = {}
+    depth = start = opened = 0
+    for token in re.finditer(r"[{};]", masked):
+        if token[0] == "{" and depth == 0:
+            opened = token.start()
+        depth += {"{": 1, "}": -1, ";": 0}[token[0]]
+        if depth != 0:
             continue
-        last = next((at for at in range(first, len(lines)) if lines[at].endswith(("{", "}", ";")) or "{" in lines[at]),
-                    first)
-        if "{" not in lines[last]:
-            continue  # a prototype
-        if lines[last].count("{") > lines[last].count("}"):
-            last = next((at for at in range(last, len(lines)) if lines[at].startswith("}")), len(lines) - 1)
-        while first > 0 and lines[first - 1].startswith(("/*", " *")):
-            first -= 1
-        return range(first, last + 1)
-    raise Trouble(f"there is no definition of {name}")
+        if token[0] == "}" and (head := DEFINITION_HEAD.fullmatch(masked, start, opened)):
+            first = masked.count("\n", 0, head.start("head"))
+            while first > 0 and is_comment[first - 1]:
+                first -= 1
+            name = head["function"] or f"{head['kind']} {head['tag']}"
+            found.setdefault(name, range(first, masked.count("\n", 0, token.start()) + 1))
+        start = token.end()
+    return found
+
+
+def find_definition(lines: list[str], name: str) -> range:
+    found = definitions("\n".join(lines))
+    if name not in found:
+        raise Trouble(f"there is no definition of {name}")
+    return found[name]
 
 
 def apply_diff(lines: list[str], place: str, diff: list[str]) -> list[str]:
@@ -90,16 +115,17 @@ def apply_code(lines: list[str], place: str, code: list[str]) -> list[str]:
     return lines[:span.start] + middle + lines[span.stop:]
 
 
+def apply_snippet(sources: Sources, snippet: Snippet) -> Sources:
+    try:
+        if (snippet.file in sources) == (snippet.place == "new file"):
+            raise Trouble("the file exists already" if snippet.file in sources else "there is no such file yet")
+        apply = apply_diff if snippet.is_diff else apply_code
+        lines = apply(sources.get(snippet.file, "").splitlines(), snippet.place, snippet.lines)
+    except Trouble as trouble:
+        raise Trouble(f"{snippet.origin}: {snippet.file}, {snippet.place}: {trouble}") from None
+    return {**sources, snippet.file: "".join(line + "\n" for line in lines)}
+
+
 def apply_page(sources: Sources, page: Path) -> Sources:
     """The files of a reader who had `sources` and has typed the page."""
-    result = dict(sources)
-    for snippet in read_snippets(page):
-        try:
-            if (snippet.file in result) == (snippet.place == "new file"):
-                raise Trouble("the file exists already" if snippet.file in result else "there is no such file yet")
-            apply = apply_diff if snippet.is_diff else apply_code
-            lines = apply(result.get(snippet.file, "").splitlines(), snippet.place, snippet.lines)
-        except Trouble as trouble:
-            raise Trouble(f"{snippet.origin}: {snippet.file}, {snippet.place}: {trouble}") from None
-        result[snippet.file] = "".join(line + "\n" for line in lines)
-    return result
+    return functools.reduce(apply_snippet, read_snippets(page), sources)

@@ -7,19 +7,14 @@ import re
 from pathlib import Path
 from typing import Any, NamedTuple, Optional
 
-from chapter import LEARNERS, Trouble, write
+from chapter import LEARNERS, Trouble, read, write
 from project_build import REQUIRED_STAGES, STAGES, page_of, walkthrough_pages
 
 SOURCES = Path(LEARNERS) / "project" / "src"
 MARKS = SOURCES / ".cairn" / "marks.json"
+STUB_MARK = "/* TODO: write "
 
 Verdicts = dict[str, Optional[bool]]  # for each test of a stage, whether it has passed; None: it has not been run
-
-
-class Checkpoint(NamedTuple):
-    test: str  # whose trace to read
-    logged: str  # what the walkthrough's program logs there
-    text: str
 
 
 class Step(NamedTuple):
@@ -27,7 +22,7 @@ class Step(NamedTuple):
     number: int
     title: str
     tests: list[str]
-    checkpoint: Checkpoint | None  # instead of tests
+    is_checkpoint: bool  # its tests read logs and reports, and are no part of the stage's grade
     hints: list[str]
 
     @property
@@ -41,13 +36,15 @@ def steps_of(stage: int) -> list[Step]:
                                           re.M | re.S):
         goal = re.search(r"^\*\*(Tests?|Checkpoint):\*\* (.+?)\n\n", body, re.M | re.S)
         names = re.findall(r"`([^`]+)`", goal[2]) if goal else []
-        if not goal or len(names) < (2 if goal[1] == "Checkpoint" else 1):
+        if not goal or not names:
             raise Trouble(f"{page_of(stage)}: step {number} names neither its tests nor a checkpoint")
-        text = " ".join(goal[2].split()).partition(" [Walkthrough]")[0]
-        checkpoint = Checkpoint(names[0], names[1], text) if goal[1] == "Checkpoint" else None
         hints = re.findall(r"<summary>Hint \d</summary>\n\n(.*?)\s*</details>", body, re.S)
-        steps.append(Step(stage, int(number), title, [] if checkpoint else names, checkpoint, hints))
+        steps.append(Step(stage, int(number), title, names, goal[1] == "Checkpoint", hints))
     return steps
+
+
+def checkpoint_tests(stage: int) -> list[str]:
+    return [test for step in steps_of(stage) if step.is_checkpoint for test in step.tests]
 
 
 def tests_of(step: Step, stage_tests: list[str]) -> list[str]:
@@ -62,31 +59,38 @@ def step_of_test(stage: int, test: str) -> Step:
 
 
 def steps_done(stage: int, verdicts: Verdicts) -> list[int]:
-    """A checkpoint counts as done once a later step has passed."""
+    """A checkpoint also counts as done once a later step has passed, whose program need not log the same words."""
     steps = steps_of(stage)
     passed = [step.number for step in steps
-              if step.tests and all(verdicts.get(test) for test in [*step.tests, *tests_of(step, list(verdicts))])]
+              if all(verdicts.get(test) for test in [*step.tests, *tests_of(step, list(verdicts))])]
     return [step.number for step in steps
-            if step.number in passed or step.checkpoint and step.number < max(passed, default=0)]
+            if step.number in passed or step.is_checkpoint and step.number < max(passed, default=0)]
+
+
+def has_passed(step: Step) -> bool:
+    """When the learner's folder was last graded."""
+    verdicts = load_marks().get("stages", {}).get(str(step.stage), {}).get("tests", {})
+    return step.number in steps_done(step.stage, verdicts)
 
 
 def steps_left(stage: int, verdicts: Verdicts) -> list[Step]:
     """Leaves out a step that was never graded if a later one has passed, as after `make project-take`."""
     done = steps_done(stage, verdicts)
     return [step for step in steps_of(stage) if step.number > max(done, default=0)
-            or any(verdicts.get(test) is False for test in tests_of(step, list(verdicts)))]
+            or step.number not in done and any(verdicts.get(test) is False for test in tests_of(step, list(verdicts)))]
 
 
 def describe_pages(step: Step) -> str:
     """The handout has no walkthrough."""
     walkthrough = walkthrough_pages(step.stage)[step.number - 1:step.number]
     return (f"\n      read {page_of(step.stage)}; for a hint: make hint STAGE={step.stage} STEP={step.number}" +
-            "".join(f"\n      or type along: {page}" for page in walkthrough))
+            "".join(f"\n      or follow {page}: make start STAGE={step.stage} STEP={step.number}"
+                    for page in walkthrough))
 
 
 def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
-    """Names the first open step above `after`. The grader cannot tell which checkpoints a learner has reached, so it
-    names them all, up to the next step with tests."""
+    """Names the first open step above `after`. A design of one's own may skip the checkpoints, so without `after` it
+    names them all, up to the next other step."""
     left = [step for step in steps_left(stage, verdicts) if step.number > after]
     if not left:
         if stage + 1 not in STAGES:
@@ -98,8 +102,8 @@ def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
         return describe_next(stage + 1, {}) + note
     lines = []
     for step in left:
-        lines.append(f"{step.name}: {step.title}" + (" (checkpoint)" if step.checkpoint else ""))
-        if not step.checkpoint:
+        lines.append(f"{step.name}: {step.title}" + (" (checkpoint)" if step.is_checkpoint else ""))
+        if after or not step.is_checkpoint:
             break
     return "Next: " + "\nthen: ".join(lines) + describe_pages(left[0])
 
@@ -140,6 +144,13 @@ def record(stage: int, stage_tests: list[str], verdicts: Verdicts) -> Verdicts:
     marks["stages"][str(stage)] = {"tests": merged, "files": fingerprint()}
     save_marks(marks)
     return merged
+
+
+def describe_stubs(folder: Path) -> list[str]:
+    """A line for each function that still has the comment which `make start` has put in it."""
+    return [f"Not written yet: {path}:{number}: {line.partition(STUB_MARK)[2].partition(' ')[0]}"
+            for path in sorted(folder.glob("[!.]*.c")) if path.is_file()
+            for number, line in enumerate(read(path).split("\n"), 1) if STUB_MARK in line]
 
 
 def hint(step: Step) -> None:

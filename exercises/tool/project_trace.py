@@ -32,6 +32,7 @@ class Kind(str, enum.Enum):
     TOO_SLOW = "too-slow"
     TOO_LARGE = "too-large"
     BROKEN_RULE = "broken-rule"
+    NOT_LOGGED = "not-logged"
     STORM = "storm"
     CRASH = "crash"
     CPU_LIMIT = "cpu-limit"

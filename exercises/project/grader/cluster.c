@@ -23,6 +23,7 @@ static struct {
     const char *selected_rounds;
     unsigned round, starts;
     unsigned starting_node; /* 0 outside cluster_start */
+    void (*watch_log)(unsigned node, const char *line);
 } cluster;
 
 struct sim *cluster_sim(void) {
@@ -78,6 +79,10 @@ void cluster_trace_active_node(void) {
     if (active) trace_field("node", "%u", active);
 }
 
+void cluster_watch_logs(void (*watch)(unsigned node, const char *line)) {
+    cluster.watch_log = watch;
+}
+
 static void on_log(void *arg, struct slice line) {
     const struct machine *machine = arg;
     char *text = mem_printf("%.*s", (int)line.len - 1, (const char *)line.data);
@@ -89,6 +94,7 @@ static void on_log(void *arg, struct slice line) {
                   "as it should";
     }
     trace_event("log", machine ? machine->config.id : 0, "", message);
+    if (machine && cluster.watch_log) cluster.watch_log(machine->config.id, message);
     mem_free(text);
 }
 

@@ -83,6 +83,7 @@ void grader_fail(enum failure_kind kind, const char *topic, const char *format, 
                                         [FAILURE_TOO_SLOW] = "too-slow",
                                         [FAILURE_TOO_LARGE] = "too-large",
                                         [FAILURE_BROKEN_RULE] = "broken-rule",
+                                        [FAILURE_NOT_LOGGED] = "not-logged",
                                         [FAILURE_CRASH] = "crash",
                                         [FAILURE_STORM] = "storm"};
     char text[4096];

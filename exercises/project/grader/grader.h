@@ -23,7 +23,7 @@ enum { GROUPS = 3, GROUP_SIZE = 3 };
 struct scenario {
     const char *name; /* NULL ends a list */
     unsigned node_count;
-    unsigned seeds; /* how many are run by default; 0: only a checkpoint runs it */
+    unsigned seeds; /* how many are run by default; 0: it is no part of the stage's grade */
     void (*run)(void);
     const char *requirement;
 };
@@ -56,6 +56,7 @@ enum failure_kind {
     FAILURE_TOO_SLOW,
     FAILURE_TOO_LARGE, /* files or traffic */
     FAILURE_BROKEN_RULE,
+    FAILURE_NOT_LOGGED, /* the text that a checkpoint asks for */
     FAILURE_STORM,
     FAILURE_CRASH
 };
@@ -113,6 +114,8 @@ unsigned cluster_running_node(void);
 unsigned cluster_active_node(void);
 /* Adds fields to the next event that name that node, if any. */
 void cluster_trace_active_node(void);
+/* Passes each line that a node logs from now on to `watch`. */
+void cluster_watch_logs(void (*watch)(unsigned node, const char *line));
 unsigned cluster_group_of(unsigned node);
 unsigned cluster_node_of(struct env *env);
 struct env *cluster_client_env(void);
@@ -240,6 +243,14 @@ void scenario_number_limits(void);
 void scenario_replicated_limits(void);
 void scenario_sharded_limits(void);
 void scenario_transaction_limits(void);
+
+/* checkpoints.c */
+
+void scenario_observe(void);
+void scenario_greetings(void);
+void scenario_election(void);
+void scenario_cut_links(void);
+void scenario_first_commit(void);
 
 /* late.c */
 

@@ -8,11 +8,7 @@ static void agreement(void) {
     workload_finish();
     invariants_await_followers();
     client_sleep(10000);
-    if (invariants_term(1) > term + 2)
-        invariants_fail("3.2", 0, "without faults, a leader stays",
-                        "The term rose from %" PRIu64 " to %" PRIu64 ". Heartbeats must be more "
-                        "frequent than election timeouts, and must restart a follower's timer.",
-                        term, invariants_term(1));
+    invariants_expect_stable_leader(term);
 }
 
 /* Consecutive seeds stop different nodes. */
@@ -64,17 +60,13 @@ static void swarm(void) {
     workload_finish();
 }
 
-/* For the checkpoints of the first steps, in which the nodes cannot serve clients yet. */
-static void observe(void) {
-    for (unsigned i = 0; i < 2; i++) {
-        client_sleep(2000);
-        cluster_crash((unsigned)((cluster_seed() + i) % 3) + 1);
-    }
-    client_sleep(2000);
-}
-
 const struct scenario raft_scenarios[] = {
-    {"observe", 3, 0, observe, "three nodes run without clients, and two stop one after the other"},
+    {"observe", 3, 0, scenario_observe,
+     "three nodes run without clients, and two stop one after the other"},
+    {"greetings", 3, 0, scenario_greetings, "each node gets a message from both of its peers"},
+    {"election", 3, 0, scenario_election, "a node is elected, with the votes of a majority"},
+    {"cut-links", 3, 0, scenario_cut_links, "a leader that is cut off is replaced, and steps down"},
+    {"first-commit", 3, 0, scenario_first_commit, "all nodes commit the leader's first entry"},
     {"agreement", 3, 2, agreement, "three nodes behave like one"},
     {"failover", 3, 9, failover, "any two nodes keep serving when the third is lost"},
     {"partitions", 3, 8, partitions,
