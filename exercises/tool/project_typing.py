@@ -122,7 +122,8 @@ def locate(keys: Sequence[str], old: Sequence[str], removed: range) -> range | N
     starts = {offsets[at]: at for at, key in enumerate(keys) if key}
     ends = {offsets[at + 1]: at + 1 for at, key in enumerate(keys) if key}
     above, below = list(filter(None, old[:removed.start])), list(filter(None, old[removed.stop:]))
-    for head, tail in ((above, below), (above[-1:], []), ([], below[:1]), ([], [])):
+    contexts: list[tuple[list[str], list[str]]] = [(above, below), (above[-1:], []), ([], below[:1]), ([], [])]
+    for head, tail in contexts:
         wanted = "".join([*head, middle, *tail])
         found = [at for at in starts if wanted and text.startswith(wanted, at) and at + len(wanted) in ends]
         if len(found) != 1:

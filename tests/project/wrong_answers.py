@@ -121,7 +121,8 @@ WRONG_ANSWERS = {
         wrong("saves only the last entry of a batch", "restarts", "raft.c", "if (first_new == 0) first_new = index;",
               "first_new = index;")],
     "4.2": [
-        wrong("keeps the old snapshot", "compaction", "raft_log.c", "buf_clear(&log->snapshot);", ""),
+        wrong("does not keep the snapshot", "compaction", "raft_log.c", "buf_append_slice(&log->snapshot, snapshot);",
+              ""),
         wrong("compacts only in memory", "compaction", "store.c", "raft_disk_compact(&store->raft.disk,",
               "raft_log_compact(&store->raft.log,"),
         wrong("keeps the old offset", "compaction", "wal.c", "wal->size_bytes = 0;", ""),
@@ -143,9 +144,9 @@ WRONG_ANSWERS = {
               "if (last.index <= raft->commit_index) return;",
               "if (last.index <= raft->log.base_index) return; raft->log.count = 0;")],
     "5.1": [
-        wrong("replies on the channel of requests", "routing", "router.c", "call->from, CHANNEL_REPLY",
-              "call->from, CHANNEL_REQUEST"),
-        wrong("gives every call the same ID", "routing", "router.c", "waiters_new_id(node->waiters)", "0"),
+        wrong("replies without the call's ID", "routing", "router.c", "call->id, reply", "0, reply"),
+        wrong("sends another ID than it waits for", "routing", "router.c", "CHANNEL_REQUEST, id, command",
+              "CHANNEL_REQUEST, waiters_new_id(node->waiters), command"),
         wrong("always asks the same member", "routing", "router.c", "= (member + 1) % size;", "= member;")],
     "5.2": [
         wrong("gives every key to one group", "group-loss", "router.c", "checksum64(slice_of_string(key), 0)", "0"),
@@ -210,7 +211,6 @@ WRONG_ANSWERS = {
               "const struct scope no_tables = {0}; struct expr_list cut = *values; values = &cut;"
               "if (cut.count > table->column_count) cut.count = table->column_count;")],
     "7.3": [
-        wrong("reads <= as two symbols", "expressions", "lexer.c", 'text_after(start, "<=") ||', ""),
         wrong("takes every column for an integer", "expressions", "expr.c", "expr->type = table->columns[i].type;",
               "expr->type = TYPE_INT;"),
         wrong("subtracts the wrong way round", "expressions", "expr.c", "__builtin_sub_overflow(a.integer, b.integer",
@@ -219,9 +219,10 @@ WRONG_ANSWERS = {
         wrong("ignores precedence", "expressions", "parser.c", "parse_binary(parser, op->precedence + 1)",
               "parse_operand(parser)")],
     "7.4": [
+        wrong("reads <= as two symbols", "random-queries", "lexer.c", 'text_after(start, "<=") ||', ""),
         wrong("accepts an ambiguous column", "errors", "expr.c", "if (matches == 1)", "if (matches >= 1)"),
         wrong("ignores an overflow", "errors", "expr.c", "return overflow ?", "return false ?"),
-        wrong("updates the row in place", "statements", "executor.c",
+        wrong("updates the row in place", "random-queries", "executor.c",
               "arena_dup(query->arena, query->scope.rows[0], table->column_count * sizeof(*row))",
               "(struct value *)query->scope.rows[0]"),
         wrong("ignores an error in the condition", "errors", "executor.c",
@@ -240,7 +241,7 @@ WRONG_ANSWERS = {
         wrong("counts a value's length in itself", "pg-rows", "pg_wire.c", "(uint32_t)strlen(text)",
               "(uint32_t)strlen(text) + 4")],
     "9.3": [
-        wrong("calls an ambiguous column undefined", "pg-errors", "expr.c", "42702", "42703")],
+        wrong("calls a duplicate key a duplicate table", "pg-errors", "executor.c", "23505", "42P07")],
     "9.4": [
         wrong("tags a failed transaction COMMIT", "pg-transactions", "pg_session.c", "wants_commit && !pg->failed",
               "wants_commit"),
