@@ -19,19 +19,27 @@ static const char *name_at(size_t i) {
     return slice_print(key_at(i), names[i], sizeof(names[i]));
 }
 
+/* An engine key without its last eight bytes. */
+static void encode_prefix(struct buf *out, struct slice key) {
+    mvcc_encode(out, key, 1);
+    if (out->len < sizeof(hlc_timestamp))
+        fail_msg("an engine key has only %zu bytes, but the timestamp alone takes 8", out->len);
+    out->len -= sizeof(hlc_timestamp);
+}
+
 TEST("1.1", 0, a_prefix_lies_in_the_space_of_the_data) {
     struct buf prefix = BUF_INIT;
-    mvcc_encode_prefix(&prefix, SLICE_LITERAL("anna"));
+    encode_prefix(&prefix, SLICE_LITERAL("anna"));
     if (prefix.len == 0 || prefix.data[0] != STORE_SPACE_DATA)
-        fail_msg("the prefix of anna does not begin with STORE_SPACE_DATA");
+        fail_msg("the engine key of anna does not begin with its prefix: see mvcc_encode_prefix");
     buf_deinit(&prefix);
 }
 
 TEST("1.1", 0, prefixes_sort_as_their_keys_and_none_begins_with_another) {
     for (size_t i = 1; i < KEYS; i++) {
         struct buf lower = BUF_INIT, higher = BUF_INIT;
-        mvcc_encode_prefix(&lower, key_at(i - 1));
-        mvcc_encode_prefix(&higher, key_at(i));
+        encode_prefix(&lower, key_at(i - 1));
+        encode_prefix(&higher, key_at(i));
         if (higher.len >= lower.len && memcmp(higher.data, lower.data, lower.len) == 0)
             fail_msg("the prefix of %s begins with that of %s: with timestamps appended, their "
                      "versions would be mixed up",
@@ -43,7 +51,7 @@ TEST("1.1", 0, prefixes_sort_as_their_keys_and_none_begins_with_another) {
     }
 }
 
-TEST("1.2", 0, keys_order_by_user_key_then_newest_first) {
+TEST("1.1", 0, keys_order_by_user_key_then_newest_first) {
     static const hlc_timestamp moments[] = {HLC_MAX, 256, 255, 1};
     struct buf previous = BUF_INIT, next = BUF_INIT;
     for (size_t i = 0; i < KEYS; i++) {
@@ -51,9 +59,12 @@ TEST("1.2", 0, keys_order_by_user_key_then_newest_first) {
             buf_clear(&next);
             mvcc_encode(&next, key_at(i), moments[m]);
             if (slice_compare(buf_slice(&previous), buf_slice(&next)) >= 0)
-                fail_msg("the version of %s at %llu does not sort after %s", name_at(i),
-                         (unsigned long long)moments[m],
-                         m > 0 ? "a newer one" : "those of a lower key");
+                fail_msg(
+                    "the version of %s at %llu does not sort after %s", name_at(i),
+                    (unsigned long long)moments[m],
+                    m > 0
+                        ? "a newer one: the timestamp's bytes must descend, most significant first"
+                        : "those of a lower key");
             buf_swap(&previous, &next);
         }
     }
@@ -61,13 +72,14 @@ TEST("1.2", 0, keys_order_by_user_key_then_newest_first) {
     buf_deinit(&next);
 }
 
-TEST("1.2", 0, an_engine_key_comes_apart_into_key_and_timestamp) {
+TEST("1.1", 0, an_engine_key_comes_apart_into_key_and_timestamp) {
     for (size_t i = 0; i < KEYS; i++) {
         struct buf encoded = BUF_INIT, decoded = BUF_INIT;
         hlc_timestamp timestamp;
         mvcc_encode(&encoded, key_at(i), 42);
         if (!mvcc_decode(buf_slice(&encoded), &decoded, &timestamp) || timestamp != 42)
-            fail_msg("the engine key of %s at 42 does not have the form that mvcc.h specifies",
+            fail_msg("the engine key of %s at 42 cannot be decoded: after the prefix, it needs "
+                     "eight bytes that are all zero for the largest timestamp",
                      name_at(i));
         assert_slice_equal(key_at(i), buf_slice(&decoded));
         encoded.len--;

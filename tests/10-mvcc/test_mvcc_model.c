@@ -40,7 +40,7 @@ static void encode_by_hand(struct buf *out, struct slice key) {
     buf_append(out, "\x00\x01", 2);
 }
 
-PROPERTY_TEST("1.2", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 200) {
+PROPERTY_TEST("1.1", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 200) {
     struct buf expected = BUF_INIT, out = BUF_INIT;
     struct slice before = draw_slice(2, "x"), key = draw_slice(6, NULL);
     hlc_timestamp timestamp = draw_u64(0, HLC_MAX);
@@ -89,16 +89,16 @@ static void check_write(struct slice key, hlc_timestamp timestamp, bool deletes,
     write_batch_deinit(&batch);
 }
 
-TEST("1.3", 1, a_value_and_a_tombstone_are_written_as_in_the_example_of_the_lesson) {
+TEST("1.1", 1, a_value_and_a_tombstone_are_written_under_their_engine_keys) {
     check_write(SLICE_LITERAL("b"), 4, false, SLICE_LITERAL("flint"));
     check_write(SLICE_LITERAL("c"), 3, true, SLICE_EMPTY);
 }
 
-TEST("1.3", 0, an_empty_value_is_not_written_as_a_tombstone) {
+TEST("1.1", 0, an_empty_value_is_not_written_as_a_tombstone) {
     check_write(SLICE_LITERAL("b"), 4, false, SLICE_EMPTY);
 }
 
-PROPERTY_TEST("1.3", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
+PROPERTY_TEST("1.1", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
     struct slice key = draw_slice(6, NULL);
     hlc_timestamp timestamp = draw_u64(1, HLC_MAX);
     bool deletes = draw_bool();
@@ -150,7 +150,7 @@ static hlc_timestamp draw_moment(hlc_timestamp base) {
     return draw_chance(10) ? draw_u64(0, HLC_MAX) : base + draw_u64(0, 2 * VERSIONS);
 }
 
-PROPERTY_TEST("1.4", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp, 80) {
+PROPERTY_TEST("1.1", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp, 80) {
     struct shelf shelf;
     struct mvcc_points points;
     struct error error;
@@ -174,7 +174,7 @@ PROPERTY_TEST("1.4", 2, a_point_read_describes_the_newest_version_at_or_below_it
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 0, a_stored_version_without_its_kind_byte_is_corruption) {
+TEST("1.1", 0, a_stored_version_without_its_kind_byte_is_corruption) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version out;
@@ -211,7 +211,10 @@ static size_t check_scan(struct shelf *shelf, size_t first, size_t end,
         has_newer |= visible(key, HLC_MAX).timestamp > options.timestamp;
         if (expected.timestamp == 0 || (expected.is_tombstone && !options.tombstones)) continue;
         assert_holds(2, mvcc_scan_next(scan), "the scan ends without %s", quoted(keys[key]));
-        assert_slice_equal(keys[key], mvcc_scan_key(scan));
+        assert_holds(2, slice_equal(keys[key], mvcc_scan_key(scan)),
+                     "the next row should be %s @%" PRIu64 ", but is %s @%" PRIu64,
+                     quoted(keys[key]), expected.timestamp, quoted(mvcc_scan_key(scan)),
+                     mvcc_scan_version(scan));
         assert_model(2, expected.timestamp, mvcc_scan_version(scan));
         assert_model(2, expected.is_tombstone, mvcc_scan_is_tombstone(scan));
         if (!expected.is_tombstone)
@@ -229,7 +232,7 @@ static size_t check_scan(struct shelf *shelf, size_t first, size_t end,
     return rows;
 }
 
-RANDOM_TEST("1.6", 2, the_scan_of_the_worked_trace_yields_its_two_rows) {
+RANDOM_TEST("1.4", 2, the_scan_in_the_example_of_the_lesson_yields_its_two_rows) {
     enum { A = 1, B = 6, C, D };
     struct shelf shelf;
     shelf_start(&shelf);
@@ -237,13 +240,14 @@ RANDOM_TEST("1.6", 2, the_scan_of_the_worked_trace_yields_its_two_rows) {
     add_version(shelf.engine, B, 1, false);
     add_version(shelf.engine, B, 4, false);
     add_version(shelf.engine, B, 6, false);
+    add_version(shelf.engine, C, 2, false);
     add_version(shelf.engine, C, 3, true);
-    add_version(shelf.engine, D, 2, false);
+    add_version(shelf.engine, D, 5, false);
     assert_int_equal(2, check_scan(&shelf, 0, KEYS, (struct mvcc_scan_options){.timestamp = 5}));
     shelf_stop(&shelf);
 }
 
-PROPERTY_TEST("1.6", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
+PROPERTY_TEST("1.4", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
     struct shelf shelf;
     harness_memory_tmpdir();
     shelf_start(&shelf);

@@ -7,7 +7,7 @@
 #include "harness.h"
 #include "mvcc_shelf.h"
 
-enum { TEXT_BYTES = 128 };
+enum { TEXT_BYTES = 128, MOVES_A_ROW = 16 };
 
 /* value NULL: there is none. `held` says what the shelf holds. */
 static void expect_read(struct shelf *shelf, const char *key, hlc_timestamp timestamp,
@@ -31,23 +31,74 @@ static void expect_read(struct shelf *shelf, const char *key, hlc_timestamp time
     mvcc_points_deinit(&points);
 }
 
+/* The version of a key that a scan should see, according to a point read. */
+static struct mvcc_version visible_version(struct shelf *shelf, struct slice key,
+                                           hlc_timestamp timestamp) {
+    struct mvcc_points points;
+    struct mvcc_version version;
+    mvcc_points_init(&points, &shelf->reader);
+    assert_ok(mvcc_points_read(&points, key, timestamp, &version, NULL), NULL);
+    mvcc_points_deinit(&points);
+    return (struct mvcc_version){.timestamp = version.timestamp, .found = version.found};
+}
+
+/* Why the scan's current row does not belong in it; NULL if it does. */
+static const char *fault_of_row(struct shelf *shelf, const struct mvcc_scan *scan,
+                                struct mvcc_scan_options options, bool repeats_key) {
+    struct mvcc_version visible = visible_version(shelf, mvcc_scan_key(scan), options.timestamp);
+    if (mvcc_scan_version(scan) > options.timestamp) return "a row is newer than the snapshot";
+    if (repeats_key) return "a key appears twice, so move_to_next_key has not left it";
+    if (mvcc_scan_is_tombstone(scan) && !options.tombstones)
+        return "a tombstone is a row, although with_tombstones is false";
+    if (mvcc_scan_version(scan) == visible.timestamp) return NULL;
+    if (visible.timestamp == options.timestamp && visible.found)
+        return "a version at exactly the snapshot's timestamp is visible, but was skipped";
+    return visible.found ? "a row is older than its key's visible version"
+                         : "a tombstone hides all older versions of its key, but one is a row";
+}
+
+/* Why the first key of `rows` that `found` lacks may have been skipped. */
+static const char *fault_of_missing_row(struct shelf *shelf, struct mvcc_scan_options options,
+                                        const char *rows, const char *found) {
+    const char *row = rows;
+    for (size_t i = 0; rows[i] != 0 && (rows[i] == found[i] || (rows[i] == ' ' && !found[i]));
+         i++) {
+        if (rows[i] == ' ') row = rows + i + 1;
+        if (found[i] == 0) break;
+    }
+    struct slice key = slice_of(row, strcspn(row, "="));
+    struct mvcc_version visible = visible_version(shelf, key, options.timestamp);
+    if (!visible.found) return "a tombstone is missing, although with_tombstones is true";
+    if (visible.timestamp == options.timestamp)
+        return "a version at exactly the snapshot's timestamp is visible, but was skipped";
+    return "a key was skipped: after a move that leaves one key, the cursor is already on the next";
+}
+
 /* rows: "a=1 b=(tombstone)" */
 static void expect_scan(struct shelf *shelf, struct mvcc_scan_options options, const char *rows,
                         const char *held) {
     struct mvcc_scan *scan = mvcc_scan_new(&shelf->reader, &options);
-    struct buf found = BUF_INIT;
+    struct buf found = BUF_INIT, previous = BUF_INIT;
+    const char *fault = NULL;
     while (found.len < TEXT_BYTES && mvcc_scan_next(scan)) {
+        struct slice key = mvcc_scan_key(scan);
+        if (!fault)
+            fault = fault_of_row(shelf, scan, options, slice_equal(key, buf_slice(&previous)));
+        buf_clear(&previous);
+        buf_append_slice(&previous, key);
         if (found.len > 0) buf_append_byte(&found, ' ');
-        buf_append_slice(&found, mvcc_scan_key(scan));
+        buf_append_slice(&found, key);
         buf_append_byte(&found, '=');
         buf_append_slice(&found, mvcc_scan_is_tombstone(scan) ? SLICE_LITERAL("(tombstone)")
                                                               : mvcc_scan_value(scan));
     }
     buf_append_byte(&found, 0);
-    if (strcmp(rows, (const char *)found.data) != 0)
-        fail_msg("a scan at %d finds [%s], not [%s] (%s)", (int)options.timestamp,
-                 (const char *)found.data, rows, held);
+    const char *text = (const char *)found.data;
+    if (strcmp(rows, text) != 0)
+        fail_msg("a scan at %d finds [%s], not [%s] (%s):\n%s", (int)options.timestamp, text, rows,
+                 held, fault ? fault : fault_of_missing_row(shelf, options, rows, text));
     buf_deinit(&found);
+    buf_deinit(&previous);
     mvcc_scan_free(scan);
 }
 
@@ -57,7 +108,7 @@ static struct mvcc_scan_options at(hlc_timestamp timestamp) {
 
 /* ---- one key --------------------------------------------------------------------------------- */
 
-TEST("1.4", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
+TEST("1.1", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     static const char held[] = "k was written at 10 and at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -70,7 +121,7 @@ TEST("1.4", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
+TEST("1.1", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     static const char held[] = "anna was written at 20, bert at 10";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -82,7 +133,7 @@ TEST("1.4", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
+TEST("1.1", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     static const char held[] = "k was written at 10, deleted at 20, and set to \"\" at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -95,7 +146,7 @@ TEST("1.4", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
+TEST("1.1", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -119,7 +170,7 @@ TEST("1.4", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombsto
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
+TEST("1.1", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -138,7 +189,33 @@ TEST("1.4", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
-TEST("1.5", 2, a_scan_shows_each_key_once_with_its_newest_value) {
+TEST("1.2", 2, a_scan_of_an_empty_engine_has_no_row) {
+    struct shelf shelf;
+    shelf_start(&shelf);
+    expect_scan(&shelf, at(99), "", "nothing was written");
+    shelf_stop(&shelf);
+}
+
+TEST("1.3", 2, the_first_row_is_the_newest_version_at_or_below_the_snapshot) {
+    struct shelf shelf;
+    shelf_start(&shelf);
+    for (hlc_timestamp timestamp = 10; timestamp <= 90; timestamp += 10)
+        shelf_write(&shelf, "k", timestamp, "v");
+    for (int snapshot = 95; snapshot >= 10; snapshot -= 5) {
+        struct mvcc_scan_options options = at((hlc_timestamp)snapshot);
+        struct mvcc_scan *scan = mvcc_scan_new(&shelf.reader, &options);
+        if (!mvcc_scan_next(scan))
+            fail_msg("k was written at 10, 20, ... 90, but a scan at %d finds no row", snapshot);
+        const char *fault = fault_of_row(&shelf, scan, options, false);
+        if (fault)
+            fail_msg("k was written at 10, 20, ... 90, and a scan at %d finds k @%d:\n%s", snapshot,
+                     (int)mvcc_scan_version(scan), fault);
+        mvcc_scan_free(scan);
+    }
+    shelf_stop(&shelf);
+}
+
+TEST("1.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "a", 10, "old");
@@ -148,7 +225,22 @@ TEST("1.5", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.5", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
+TEST("1.4", 2, a_scan_leaves_a_key_however_many_older_versions_it_has) {
+    struct shelf shelf;
+    shelf_start(&shelf);
+    shelf_write(&shelf, "b", 1, "old");
+    shelf_write(&shelf, "b", 50, "new");
+    for (hlc_timestamp timestamp = 1; timestamp <= 20; timestamp++) {
+        char held[TEXT_BYTES];
+        snprintf(held, sizeof(held), "a was written at each timestamp from 1 to %d",
+                 (int)timestamp);
+        shelf_write(&shelf, "a", timestamp, "v");
+        expect_scan(&shelf, at(99), "a=v b=new", held);
+    }
+    shelf_stop(&shelf);
+}
+
+TEST("1.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
     static const char held[] = "a, b and c were written, then b was deleted";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -162,7 +254,7 @@ TEST("1.5", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones)
     shelf_stop(&shelf);
 }
 
-TEST("1.6", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
+TEST("1.4", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     static const char held[] = "both had 100 at 10; 30 moved at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -176,7 +268,7 @@ TEST("1.6", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     shelf_stop(&shelf);
 }
 
-TEST("1.6", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
+TEST("1.4", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
     static const char held[] = "c and d were written at 10; a, b, c, cc and e at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -191,7 +283,19 @@ TEST("1.6", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_
     shelf_stop(&shelf);
 }
 
-TEST("1.6", 0, a_scan_knows_whether_it_has_passed_something_newer) {
+TEST("1.4", 2, a_key_with_many_versions_that_are_all_too_new_has_no_row) {
+    struct shelf shelf;
+    shelf_start(&shelf);
+    shelf_write(&shelf, "b", 10, "old");
+    shelf_write(&shelf, "b", 50, "new");
+    for (hlc_timestamp timestamp = 21; timestamp <= 40; timestamp++) {
+        shelf_write(&shelf, "a", timestamp, "new");
+        expect_scan(&shelf, at(15), "b=old", "a was written only after 20; b at 10 and 50");
+    }
+    shelf_stop(&shelf);
+}
+
+TEST("1.4", 0, a_scan_knows_whether_it_has_passed_something_newer) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "k", 10, "old");
@@ -208,8 +312,40 @@ TEST("1.6", 0, a_scan_knows_whether_it_has_passed_something_newer) {
     shelf_stop(&shelf);
 }
 
-TEST("1.6", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
-    enum { ROWS = 20, VERSIONS = 1000, MOVES_A_ROW = 16 };
+/* The moves of a whole scan over one key with a version at each timestamp from 1 to 1000. */
+static int moves_over_one_key(hlc_timestamp snapshot) {
+    struct shelf shelf;
+    shelf_start(&shelf);
+    for (hlc_timestamp timestamp = 1; timestamp <= 1000; timestamp++)
+        shelf_write(&shelf, "k", timestamp, "v");
+    expect_scan(&shelf, at(snapshot), "k=v", "k was written at each timestamp from 1 to 1000");
+    struct mvcc_scan_options options = at(snapshot);
+    struct mvcc_scan *scan = mvcc_scan_new(&shelf.reader, &options);
+    assert_true(mvcc_scan_next(scan) && !mvcc_scan_next(scan));
+    int moves = (int)mvcc_scan_moves(scan);
+    mvcc_scan_free(scan);
+    shelf_stop(&shelf);
+    return moves;
+}
+
+TEST("1.4", 3, a_scan_seeks_past_many_newer_versions) {
+    int moves = moves_over_one_key(1);
+    if (moves > MOVES_A_ROW)
+        fail_msg("a scan took %d moves for a key with 999 versions that are too new: "
+                 "move_to_visible steps where it should seek",
+                 moves);
+}
+
+TEST("1.4", 3, a_scan_seeks_past_many_older_versions) {
+    int moves = moves_over_one_key(1000);
+    if (moves > MOVES_A_ROW)
+        fail_msg("a scan took %d moves for a key with 999 versions below the visible one: "
+                 "move_to_next_key steps where it should seek",
+                 moves);
+}
+
+TEST("1.4", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
+    enum { ROWS = 20, VERSIONS = 1000 };
     struct shelf shelf;
     char key[16];
     shelf_start(&shelf);

@@ -13,10 +13,10 @@ void mvcc_encode_prefix(struct buf *out, struct slice key) {
     put_ordered_bytes(out, key);
 }
 
-/* The prefix, and eight bytes by which newer versions sort first. */
+/* Appends the key's prefix, and eight bytes by which its newer versions sort first. */
 void mvcc_encode(struct buf *out, struct slice key, hlc_timestamp timestamp) {
     mvcc_encode_prefix(out, key);
-    put_ordered_u64_desc(out, timestamp);
+    put_u64be(out, ~timestamp);
 }
 
 bool mvcc_decode(struct slice encoded, struct buf *key, hlc_timestamp *timestamp) {

@@ -16,6 +16,14 @@ enum {
     BACKWARD_MOVES_MAX = 4 * 1024 /* each costs the engine a search */
 };
 
+/* The position of a forward scan among the versions, which are ordered by key, newest first. */
+struct cursor {
+    bool valid;              /* false once the versions have ended, or the engine has failed */
+    hlc_timestamp timestamp; /* of the version under the cursor */
+    bool is_tombstone;
+    struct mvcc_scan *scan; /* only for the cursor_ functions */
+};
+
 struct mvcc_scan {
     struct engine_iterator *it;
     hlc_timestamp timestamp;
@@ -30,6 +38,7 @@ struct mvcc_scan {
     struct buf stored;  /* reverse: the current row's stored value */
     struct slice value; /* with its kind in front */
     hlc_timestamp version;
+    struct cursor cursor;
 };
 
 static struct engine_iterator *open_iterator(const struct store_reader *reader, struct slice lower,
@@ -173,54 +182,78 @@ static bool take_row(struct mvcc_scan *scan, struct slice value, hlc_timestamp v
     return true;
 }
 
-/* From somewhere on the remembered key to the newest version of the next one; at the first call, of
- * the first one. False at the end. */
-static bool skip_forward(struct mvcc_scan *scan, struct slice *prefix, hlc_timestamp *version) {
-    if (!scan->started) {
-        scan->started = true;
-        return move(scan, engine_iterator_seek(scan->it, buf_slice(&scan->seek))) &&
-               current(scan, prefix, version);
-    }
-    for (int steps = 0; steps < MAX_STEPS; steps++) {
-        if (!move(scan, engine_iterator_next(scan->it)) || !current(scan, prefix, version))
-            return false;
-        if (!same_key(scan, *prefix)) return true;
-    }
-    seek_version(scan, 0);
-    return engine_iterator_valid(scan->it) && current(scan, prefix, version);
+/* Describes the version on which a move has landed. True if it has the same key as before. */
+static inline bool cursor_load(struct cursor *cursor, bool landed) {
+    struct mvcc_scan *scan = cursor->scan;
+    struct slice prefix;
+    cursor->valid = landed && current(scan, &prefix, &cursor->timestamp);
+    if (!cursor->valid) return false;
+    cursor->is_tombstone = scan->value.data[0] != MVCC_VALUE;
+    if (same_key(scan, prefix)) return true;
+    remember_key(scan, prefix);
+    return false;
 }
 
-/* From the newest version of the remembered key, which is too new, to the one that the scan sees;
- * if there is none, to the newest of the next key. *prefix and *version tell where it stands then.
- * False at the end. A few steps at most, then a seek (invariant 3). */
-static bool find_visible(struct mvcc_scan *scan, struct slice *prefix, hlc_timestamp *version) {
-    for (int steps = 1; *version > scan->timestamp && same_key(scan, *prefix); steps++) {
-        if (steps < MAX_STEPS)
-            move(scan, engine_iterator_next(scan->it));
-        else
-            seek_version(scan, scan->timestamp);
-        if (!engine_iterator_valid(scan->it) || !current(scan, prefix, version)) return false;
+/* Moves to the next version. True if that is an older version of the same key. Otherwise the cursor
+ * is on the newest version of the next key, or is not valid. */
+static inline bool cursor_step(struct cursor *cursor) {
+    struct mvcc_scan *scan = cursor->scan;
+    return cursor->valid && cursor_load(cursor, move(scan, engine_iterator_next(scan->it)));
+}
+
+/* Moves to the current key's newest version at or below `timestamp`. If there is none, it returns
+ * false, and the cursor is on the newest version of the next key, or is not valid. */
+static bool cursor_seek(struct cursor *cursor, hlc_timestamp timestamp) {
+    if (!cursor->valid) return false;
+    seek_version(cursor->scan, timestamp);
+    return cursor_load(cursor, engine_iterator_valid(cursor->scan->it));
+}
+
+/* From the newest version of a key to the one that is visible in the snapshot. If there is none, it
+ * returns false, and the cursor is on the newest version of the next key, or is not valid. */
+static bool move_to_visible(struct cursor *cursor, hlc_timestamp snapshot) {
+    for (int moves = 1; cursor->timestamp > snapshot; moves++) {
+        bool on_same_key = moves < MAX_STEPS ? cursor_step(cursor) : cursor_seek(cursor, snapshot);
+        if (!on_same_key) return false;
     }
     return true;
+}
+
+/* From any version of a key to the newest version of the next key. If there is no such key, the
+ * cursor is not valid afterwards. */
+static void move_to_next_key(struct cursor *cursor) {
+    for (int steps = 0; steps < MAX_STEPS; steps++) {
+        if (!cursor_step(cursor)) return;
+    }
+    cursor_seek(cursor, 0); /* no version is that old */
+}
+
+/* The cursor is on the newest version of a key, or is not valid. Moves it to the first row of the
+ * snapshot from that key on, and returns false if there is none. A row is a visible version; it may
+ * be a tombstone only if `with_tombstones`. */
+static bool move_to_row(struct cursor *cursor, hlc_timestamp snapshot, bool with_tombstones) {
+    while (cursor->valid) {
+        if (!move_to_visible(cursor, snapshot)) continue;
+        if (!cursor->is_tombstone || with_tombstones) return true;
+        move_to_next_key(cursor);
+    }
+    return false;
 }
 
 /* To the next key that has a value at the scan's timestamp, or a tombstone if these are asked for.
  * False at the end. */
 static bool next_forward(struct mvcc_scan *scan) {
-    struct slice prefix;
-    hlc_timestamp version;
-    bool valid = skip_forward(scan, &prefix, &version);
-    while (valid) {
-        remember_key(scan, prefix);
-        if (version > scan->timestamp) {
-            valid = find_visible(scan, &prefix, &version);
-            if (!valid || !same_key(scan, prefix)) continue;
-        }
-        if (scan->value.data[0] == MVCC_VALUE || scan->tombstones)
-            return take_row(scan, scan->value, version);
-        valid = skip_forward(scan, &prefix, &version);
+    struct cursor *cursor = &scan->cursor;
+    if (scan->started) {
+        move_to_next_key(cursor);
+    } else {
+        scan->started = true;
+        cursor->scan = scan;
+        cursor_load(cursor, move(scan, engine_iterator_seek(scan->it, buf_slice(&scan->seek))));
     }
-    return false;
+    if (!move_to_row(cursor, scan->timestamp, scan->tombstones)) return false;
+    assert(cursor->valid && "move_to_row has reported a row after the last version");
+    return take_row(scan, scan->value, cursor->timestamp);
 }
 
 /* Passes the remembered key's versions that are too new, to the oldest of the key before it. */
