@@ -127,17 +127,43 @@ static struct row_order draw_order(void) {
     return (struct row_order){descending, draw_bool()};
 }
 
+static void check_like_codec(const struct sql_datum *value) {
+    struct buf expected = BUF_INIT, out = BUF_INIT;
+    if (value->type == SQL_INT8)
+        put_ordered_i64(&expected, value->integer);
+    else
+        put_ordered_bytes(&expected, value->text);
+    row_key_put(&out, value);
+    struct slice encoded = slice_from(buf_slice(&out), 1);
+    assert_holds(0, slice_equal(buf_slice(&expected), encoded), "the encoding is %s, not %s",
+                 quoted(encoded), quoted(buf_slice(&expected)));
+    buf_deinit(&expected);
+    buf_deinit(&out);
+}
+
+PROPERTY_TEST("1.1", 0, any_integer_has_the_bytes_that_the_decoder_expects, 500) {
+    struct sql_datum value = {.type = SQL_INT8, .integer = draw_i64(INT64_MIN, INT64_MAX)};
+    note("encode_integer(key, %jd)", (intmax_t)value.integer);
+    check_like_codec(&value);
+}
+
+PROPERTY_TEST("1.2", 0, any_string_has_the_bytes_that_the_decoder_expects, 500) {
+    struct sql_datum value = {.type = SQL_BYTEA, .text = draw_slice(300, NULL)};
+    note("encode_string(key, %s)", quoted(value.text));
+    check_like_codec(&value);
+}
+
 /* A jsonb may contain decimals, and is tested with them. */
-PROPERTY_TEST("1.1", 1, the_keys_of_any_two_values_compare_as_the_values_do, 2000) {
+PROPERTY_TEST("1.2", 1, the_keys_of_any_two_values_compare_as_the_values_do, 2000) {
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], NULL);
 }
 
-PROPERTY_TEST("1.2", 1, the_keys_of_any_two_values_follow_the_order_of_their_column, 2000) {
+PROPERTY_TEST("1.3", 1, the_keys_of_any_two_values_follow_the_order_of_their_column, 2000) {
     struct row_order order = draw_order();
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], &order);
 }
 
-PROPERTY_TEST("1.2", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
+PROPERTY_TEST("1.3", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
     struct row_order order = draw_order();
     check_pair(draw_chance(10) ? SQL_JSONB : SQL_NUMERIC, &order);
 }

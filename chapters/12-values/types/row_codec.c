@@ -29,6 +29,36 @@ bool row_key_read_prefix(struct slice key, uint64_t *table_id, uint32_t *index_i
     return reader_ok(&reader);
 }
 
+/* Writes eight bytes to `key`, which compare with memcmp as the integers do. */
+static void encode_integer(uint8_t *key, int64_t value) {
+    store_u64be(key, (uint64_t)value ^ (UINT64_C(1) << 63));
+}
+
+/* Writes the string to `key`, with each zero byte as 00 FF, and the terminator 00 01 after it.
+ * Returns the number of bytes written. `key` has room for 2 * string.len + 2 bytes. */
+static size_t encode_string(uint8_t *key, struct slice string) {
+    uint8_t *out = key;
+    for (size_t i = 0; i < string.len; i++) {
+        *out++ = string.data[i];
+        if (string.data[i] == 0x00) *out++ = 0xFF;
+    }
+    *out++ = 0x00;
+    *out++ = 0x01;
+    return (size_t)(out - key);
+}
+
+/* These append the bytes that get_ordered_i64 and get_ordered_bytes (codec.h) read. */
+static void append_integer(struct buf *out, int64_t value) {
+    encode_integer(buf_extend(out, sizeof(value)), value);
+}
+
+static void append_string(struct buf *out, struct slice string) {
+    size_t room = 2 * string.len + 2;
+    size_t used = encode_string(buf_extend(out, room), string);
+    assert(used <= room);
+    out->len -= room - used;
+}
+
 /* Appends a value whose stored form does not sort, or is not unique: a decimal, an interval, or a
  * type such as char(n). Returns false, and appends nothing, for any other. */
 static bool put_normalized(struct buf *out, const struct sql_datum *value) {
@@ -36,14 +66,14 @@ static bool put_normalized(struct buf *out, const struct sql_datum *value) {
     enum sql_storage storage = sql_type_storage(value->type);
     if (sorted != NULL) {
         struct buf scratch = BUF_INIT;
-        put_ordered_bytes(out, sorted(value, &scratch));
+        append_string(out, sorted(value, &scratch));
         buf_deinit(&scratch);
     } else if (storage == SQL_STORE_NUMERIC) {
         put_ordered_numeric(out, &value->numeric);
     } else if (storage == SQL_STORE_INTERVAL) {
         struct sql_length length = sql_interval_length(value->interval);
-        put_ordered_i64(out, length.days);
-        put_ordered_i64(out, length.us);
+        append_integer(out, length.days);
+        append_integer(out, length.us);
     } else {
         return false;
     }
@@ -55,7 +85,7 @@ void row_key_put(struct buf *out, const struct sql_datum *value) {
     if (value->is_null || put_normalized(out, value)) return;
     switch (sql_type_storage(value->type)) {
     case SQL_STORE_INT:
-        put_ordered_i64(out, value->integer);
+        append_integer(out, value->integer);
         break;
     case SQL_STORE_FLOAT:
         put_ordered_f64(out, value->float8);
@@ -64,7 +94,7 @@ void row_key_put(struct buf *out, const struct sql_datum *value) {
         put_u8(out, value->boolean);
         break;
     case SQL_STORE_BYTES:
-        put_ordered_bytes(out, value->text);
+        append_string(out, value->text);
         break;
     case SQL_STORE_NUMERIC:
     case SQL_STORE_INTERVAL:
@@ -77,6 +107,7 @@ static void invert(uint8_t *bytes, size_t len) {
         bytes[i] = (uint8_t)~bytes[i];
 }
 
+/* Appends one column in the given order. The bytes that `out` already holds do not change. */
 void row_key_put_ordered(struct buf *out, const struct sql_datum *value, struct row_order order) {
     size_t start = out->len;
     row_key_put(out, value);
@@ -124,7 +155,7 @@ bool row_key_is_exact(const struct sql_datum *value) {
     return same;
 }
 
-/* put_ordered_bytes without a copy: what holds no zero byte, as text, lies in the key as it is. */
+/* get_ordered_bytes without a copy: what holds no zero byte, as text, lies in the key as it is. */
 static struct slice get_key_bytes(struct reader *reader, struct arena *arena) {
     const uint8_t *end = reader->len == 0 ? NULL : memchr(reader->data, 0, reader->len);
     size_t len = end == NULL ? 0 : (size_t)(end - reader->data);
