@@ -18,7 +18,8 @@ import project_steps
 from chapter import Trouble
 from film_cluster import counted
 from project_build import REQUIRED_STAGES, WORK, folder_of, page_of, write_reference
-from project_grade import Failure, Scenario, check_earlier_stages, describe_unchecked, run_seed, seeds_of
+from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_seed,
+                           seeds_of)
 from project_mistakes import symptom_of
 from project_options import (Options, build, number, run_command, scenarios_of, select, select_mistake,
                              source_argument, stage_of, step_of)
@@ -89,13 +90,13 @@ def describe_survival(totals: collections.Counter[str]) -> str:
     return f"In {counted(totals['run'], 'run')}, your program got at least {totals['send']:,} requests{survived}."
 
 
-def record_results(options: Options, known: list[Scenario], results: list[dict[str, Any]]) -> str:
+def record_results(options: Options, graded: list[Scenario], results: list[dict[str, Any]]) -> str:
     """Notes the results for `make progress` if they are the learner's own, and says which step comes next."""
     verdicts = {}
     for stage in sorted({result["stage"] for result in results}):
         verdicts[stage] = {result["name"]: result["passed"] for result in results if result["stage"] == stage}
         if "SRC" not in options and "ROUNDS" not in options:
-            tests = [*checkpoint_tests(stage), *(scenario.name for scenario in known if scenario.stage == stage)]
+            tests = [*checkpoint_tests(stage), *(scenario.name for scenario in graded if scenario.stage == stage)]
             verdicts[stage] = project_steps.record(stage, tests, verdicts[stage])
     stage = next((result["stage"] for result in results if not result["passed"]), max(verdicts))
     step = step_of(options)
@@ -133,7 +134,7 @@ def grade(options: Options, advises: bool = True) -> int:
         program = build(options, stages[-1], "grader")
         known = scenarios_of(options, program, stages)
         results, error = run_tests(options, program, select(options, known), first_seeds, totals), None
-        next_step = record_results(options, known, results)
+        next_step = record_results(options, list_scenarios(program), results)
     except Trouble as trouble:
         if options.get("JSON") != "1":
             raise

@@ -48,6 +48,8 @@ def stub_of(exercise: Exercise, snippet: Snippet, page: Path) -> Snippet | None:
     """An empty function in place of the answer's snippet that defines it. None for the answer's other snippets."""
     if not exercise.signature or snippet.is_diff or f"{exercise.signature} {{" not in "\n".join(snippet.lines):
         return None
-    returns = [] if re.match(r"(static )?void \w", exercise.signature) else ["    return 0;"]
+    struct = re.match(r"(?:static )?(struct \w+) \w", exercise.signature)
+    zero = f"({struct[1]}){{0}}" if struct else "0"
+    returns = [] if re.match(r"(static )?void \w", exercise.signature) else [f"    return {zero};"]
     todo = f"    {STUB_MARK}{function_of(exercise)} ({page.name}) */"
     return snippet._replace(lines=[*f"{exercise.signature} {{".split("\n"), todo, *returns, "}"])
