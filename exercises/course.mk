@@ -45,7 +45,7 @@ EXERCISES := start grade hint solution progress reset update debug hunt timeline
 AUTHORING := mutants mutate lessons new-chapter
 exercise_arguments = \
   $(call set_arguments,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART) \
-  $(call set_arguments,TRANSCRIPTS ALL) $(call given_arguments,STAGE)
+  $(call set_arguments,TRANSCRIPTS ALL) $(call given_arguments,STAGE SRC)
 $(EXERCISES) $(AUTHORING):
 	@$(TOOL) $@ $(exercise_arguments) \
 	  $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import source_file
 from chapter import Trouble, read
-from project_build import STAGES, assemble, stages_before, walkthrough_pages
+from project_build import STAGES, assemble, files_in, stages_before, walkthrough_pages
 from project_exercises import read_exercises, stub_of
 from project_options import Options, run_command, step_of
 from project_snippets import Snippet, Sources, apply_page, apply_snippet, read_snippets
@@ -115,7 +115,7 @@ def save(path: Path, text: str) -> None:
 def print_work(step: Step, left: list[tuple[Snippet, str]]) -> None:
     page = page_of_step(step.stage, step.number)
     if left:
-        print("\nNot applied, so make these changes yourself:")
+        print("\nNot applied. Make these changes yourself, or move what is in the way and run this command again:")
     for snippet, reason in left:
         print(f"  {snippet.origin}\n      {snippet.file}, {snippet.place}: {reason}")
     print(f"\nRead {page}.")
@@ -133,9 +133,11 @@ def print_work(step: Step, left: list[tuple[Snippet, str]]) -> None:
 def start(options: Options) -> int:
     if "CH" in options:
         raise Trouble("Name either a chapter (CH=01) or a step of the project (STAGE=1 STEP=2), not both.")
+    if "SRC" in options:
+        raise Trouble(f"This command works only on {SOURCES}/, so it takes no SRC=.")
     step = step_of({"STEP": "", **options})
     assert step
-    found = {path.name: read(path) for path in sorted(SOURCES.glob("[!.]*.[ch]"))}
+    found = {str(path.relative_to(SOURCES)): read(path) for path in files_in(SOURCES, "*.[ch]")}
     before = steps_before(step)
     if later := later_step_in(found, step):
         print(f"Your files have the code of {later.name} already, so nothing was changed.")
