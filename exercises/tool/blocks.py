@@ -242,8 +242,10 @@ def block_next(page, _):
     lines = [f"**Next: {link_to(Page(following), page)}.**"]
     if route.ends_chapter(page.path) and page.chapter != "00-start":
         number = page.chapter[:2]
-        lines[:0] = [f"    make run CH={number} MINE=1   # the database so far, on your code; `mine` shows what ran",
-                     f"    make test CH={number}         # this layer's tests", ""]
+        run = f"make run CH={number} {'PLAIN=1 ' if number == '02' else ''}MINE=1"  # 02 links only its plain module
+        lines[:0] = ["Now run it on your own code, and test the layer:", "",
+                     f"    {run}   # the database so far, on your code; `mine` shows what ran",
+                     f"    {f'make test CH={number}':{len(run)}}   # this layer's tests", ""]
     return lines
 
 

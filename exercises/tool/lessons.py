@@ -37,7 +37,8 @@ def reach(page):
     """The chapters that a page's transcripts use, and whether they may use anything else."""
     commands = commands_of(page)
     used = [name for name in names() if name == page.chapter or re.search(rf"CH={name[:2]}|\b{name[:2]}-[a-z*]", commands)]
-    return used + ["final"] * ("CH=final" in commands), page.chapter in (None, "final") or FAR.search(commands) is not None
+    return used + ["final"] * ("CH=final" in commands), page.chapter in (None, "final") or FAR.search(commands) is not None \
+        or "solved=course" in page.text
 
 
 def goals_of(page):

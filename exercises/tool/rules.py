@@ -209,8 +209,9 @@ def check_contents(page, names):
         if title in names and not any(re.match(rf"<!-- *table: *{name}\b", line) for _, line in lines):
             page.complain(lines[0][0] if lines else 1, f"`## {title}` has no block `<!-- table: {name} -->`",
                           mend=False)
+    last_trial = "The new node" if page.path == route.lessons()[-1] else "Try it"  # the ending breaks the whole database
     wanted = (("The problem", r"```console", "a ```console fence"), ("Try it", r"```console", "a ```console fence"),
-              ("Try it", r"### Break it$", "a part `### Break it`"), ("The idea", r"!\[", "a diagram"),
+              (last_trial, r"### Break it$", "a part `### Break it`"), ("The idea", r"!\[", "a diagram"),
               ("The idea", r"\d+\. ", "the invariants as a numbered list"),
               (WALK, r"<details markdown=\"1\"><summary>", "a fold"),
               ("Questions", r"<details markdown=\"1\"><summary>Answer</summary>", "a folded answer"))

@@ -5,11 +5,13 @@ shell there. What a command printed is everything between the line that was type
 is typed when its prompt is there; a key alone on a line (`^C`) is pressed when the output above it has appeared, or,
 while that is not known yet, when nothing has come for a second. What `vary=` matches may differ; so may,
 on every page, times in the node's log (of a line, and `ms=`) and the place of the rule in make's errors (write `Makefile:N`).
-Adjacent lines that `unordered=` matches may come in any order.
+Adjacent lines that `unordered=` matches may come in any order. `solved=` and `bug=` prepare a learner's files (solved.py).
 """
 import difflib
 import itertools
 import re
+import subprocess
+import sys
 import time
 
 from grading import slowdown
@@ -47,7 +49,7 @@ class Part:
     def __init__(self, page, fence):
         self.fence = fence
         try:
-            self.vary, self.terminal, self.limit = parse_options(fence)
+            self.vary, self.terminal, self.limit, self.learner = parse_options(fence)
         except (ValueError, re.error) as problem:
             raise Refused(fence.line, f"the fence's options: {problem}") from problem
         self.steps = parse_steps(page, fence)
@@ -69,23 +71,28 @@ class Unordered:
 
 
 def parse_options(fence):
-    """vary=, unordered=, terminal=, limit= of a fence; ValueError says what is wrong."""
+    """vary=, unordered=, terminal=, limit=, solved= and bug= of a fence; ValueError says what is wrong."""
     vary, unordered, terminal, limit = list(ALWAYS_VARIES), [], 1, LIMIT_S
+    learner = {}
     for word in split_info(fence.info):
         name, equals, value = word.partition("=")
-        if not equals or name not in ("vary", "unordered", "terminal", "limit"):
-            raise ValueError(f"`{word}` is none of vary=, unordered=, terminal=, limit=")
+        if not equals or name not in ("vary", "unordered", "terminal", "limit", "solved", "bug"):
+            raise ValueError(f"`{word}` is none of vary=, unordered=, terminal=, limit=, solved=, bug=")
         if name == "vary":
             vary.append(re.compile(value))
         elif name == "unordered":
             unordered.append(Unordered(value))
+        elif name in ("solved", "bug"):
+            learner[name] = value
         elif not value.isdigit():
             raise ValueError(f"{name}= wants a number")
         elif name == "terminal":
             terminal = int(value)
         else:
             limit = int(value)
-    return vary + unordered, terminal, limit
+    if learner and learner.get("solved") not in ("chapter", "course"):
+        raise ValueError("solved= wants chapter or course, and bug= needs it")
+    return vary + unordered, terminal, limit, learner
 
 
 def split_info(info):
@@ -133,11 +140,21 @@ class Run:
 
     def run(self):
         for part in self.parts:
+            if part.learner:
+                self.prepare_learner(part)
             terminal = self.terminals.get(part.terminal) or self.open_terminal(part)
             for index, step in enumerate(part.steps):
                 start = time.monotonic()
                 self.run_step(terminal, step, self.following(part, index), part.vary, part.limit * slowdown())
                 step.seconds = time.monotonic() - start
+
+    def prepare_learner(self, part):
+        command = [sys.executable, "-B", "exercises/tool/solved.py", self.page.path, part.learner["solved"],
+                   part.learner.get("bug", "")]
+        done = subprocess.run([*self.launcher, *command], cwd=self.directory, env=self.environment, text=True,
+                              capture_output=True, check=False)
+        if done.stderr:  # not the exit status, which is lost where SIGCHLD is ignored (clone.py)
+            raise Refused(part.fence.line, f"solved= or bug= fails:\n{done.stderr}")
 
     def open_terminal(self, part):
         terminal = self.terminals[part.terminal] = Terminal(self.directory, self.environment, self.launcher)
