@@ -181,7 +181,7 @@ def block_lessons(page, _):
     for lesson in lessons:
         to_read, to_write, _ = times(lesson)
         if lesson not in optional:
-            rows.append((link_to(lesson, page), to_read, to_write or "nothing"))
+            rows.append((numbered_link(lesson, page), to_read, to_write or "nothing"))
     lines = table(("lesson", "reading", "writing"), rows)
     if optional:
         lines += ["", *fold("Optional lessons", [f"- {link_to(lesson, page)}" for lesson in optional])]
@@ -196,6 +196,13 @@ def link_to(target, page, words=None):
     return f"[{words or title_of(target)}]({os.path.relpath(target.path, os.path.dirname(page.path))})"
 
 
+def numbered_link(lesson, page):
+    """A required lesson's link begins with its place in the course."""
+    required = route.lessons()
+    place = f"{required.index(lesson.path) + 1}\\. " if lesson.path in required else ""
+    return place + link_to(lesson, page)
+
+
 def block_route(guide, _):
     """The required lessons by their place, with the hours that they take up to the end of each chapter."""
     rows, so_far = [], [0, 0]
@@ -206,7 +213,7 @@ def block_route(guide, _):
             written = lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        links = [f"{route.lessons().index(page.path) + 1}\\. {link_to(page, guide)}" for page in lessons]
+        links = [numbered_link(page, guide) for page in lessons]
         rows.append((link_to(pages[0], guide, number), "<br>".join(links) or link_to(pages[0], guide),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)
