@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "buf.h"
@@ -42,29 +43,13 @@ void log_init_stderr(struct log *log, enum log_level level) {
 
 void log_init_null(struct log *log) { *log = (struct log){.level = LOG_ERROR}; }
 
-/* Days since 1970 to a civil date (Hinnant, "chrono-Compatible Low-Level Date Algorithms"): gmtime
- * would do, but not the same way on every system. */
-static void civil_from_days(uint64_t days, unsigned *year, unsigned *month, unsigned *day) {
-    uint64_t z = days + 719468;
-    uint64_t era = z / 146097;
-    uint64_t day_of_era = z % 146097;
-    uint64_t year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
-    uint64_t day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    uint64_t shifted_month = (5 * day_of_year + 2) / 153;
-    *day = (unsigned)(day_of_year - (153 * shifted_month + 2) / 5 + 1);
-    *month = (unsigned)(shifted_month < 10 ? shifted_month + 3 : shifted_month - 9);
-    *year = (unsigned)(year_of_era + era * 400 + (*month <= 2 ? 1 : 0));
-}
-
 static void append_time(struct buf *line, uint64_t wall_ns) {
     uint64_t ms = wall_ns / 1000000;
-    uint64_t seconds = ms / 1000;
-    unsigned year, month, day;
-    civil_from_days(seconds / 86400, &year, &month, &day);
-    unsigned of_day = (unsigned)(seconds % 86400);
-    buf_printf(line, "%04u-%02u-%02uT%02u:%02u:%02u.%03uZ", year, month, day, of_day / 3600,
-               of_day / 60 % 60, of_day % 60, (unsigned)(ms % 1000));
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm utc;
+    char text[sizeof("1970-01-01T00:00:00")];
+    (void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
+    buf_printf(line, "%s.%03uZ", text, (unsigned)(ms % 1000));
 }
 
 /* Where the key=value pairs begin: at the blank before the first key, or at the end. */
