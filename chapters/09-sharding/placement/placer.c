@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "codec.h"
 #include "mem.h"
 #include "placer_rules.h"
 #include "placer_steps.h"
@@ -108,7 +109,7 @@ bool placer_lets_leaders_gather(void *placer, uint64_t node_id) {
 }
 
 /* Changes with the rules, and when something happens to a node that the allocator would want to
- * know of (FNV-1a). */
+ * know of. It is only compared with this placer's previous digest. */
 static uint64_t digest_cluster(const struct placer *placer) {
     const struct placer_options *options = &placer->options;
     size_t count;
@@ -118,8 +119,7 @@ static uint64_t digest_cluster(const struct placer *placer) {
         struct allocator_node node = placer_see_node(options, &rows[i]);
         uint64_t facts[] = {node.id, node.standing, node.alive, allocator_node_is_full(&node),
                             node.silent_ns >= options->dead_after_ns};
-        for (size_t k = 0; k < ARRAY_LEN(facts); k++)
-            digest = (digest ^ facts[k]) * UINT64_C(0x100000001B3);
+        digest = checksum64(slice_of(facts, sizeof(facts)), digest);
     }
     return digest + placer_rules_version(placer->rules) +
            node_roster_settings(options->roster)->version;
