@@ -24,27 +24,19 @@ static const char *take_line_end(struct cli_input *input, int c) {
     return next == EOF || input->line_ends == CLI_ENDS_CR ? "\r" : NULL;
 }
 
-/* What a file is, if its first bytes show that it is not UTF-8 text; otherwise NULL. */
-static const char *recognize_format(struct slice start) {
-    if (slice_equal(start, SLICE_LITERAL("\x1f\x8b"))) return "compressed; pipe it through gunzip";
-    if (slice_equal(start, SLICE_LITERAL("PGDMP"))) return "an archive; load it with pg_restore";
-    bool is_utf16 =
-        start.len == 2 && (start.data[1] == 0 || (start.data[0] & start.data[1]) == 0xfe);
-    return is_utf16 ? "UTF-16; save it as UTF-8" : NULL;
-}
-
 enum status cli_input_line(struct cli_input *input, struct buf *line, struct error *error) {
-    bool is_first = input->reads++ == 0;
+    input->reads++;
     int c = getc_unlocked(input->file);
     buf_clear(line);
     for (; (input->last_end = take_line_end(input, c)) == NULL; c = getc_unlocked(input->file)) {
         if (line->len == CLI_INPUT_BYTES_MAX)
             return error_set(error, STATUS_TOO_LARGE, "the line is longer than %d MiB",
                              CLI_INPUT_BYTES_MAX >> 20);
+        if (c == 0)
+            return error_set(error, STATUS_INVALID,
+                             "the line contains a zero byte; save UTF-16 as UTF-8, pipe a "
+                             "compressed file through gunzip, or load an archive with pg_restore");
         buf_append_byte(line, (uint8_t)c);
-        const char *format = is_first ? recognize_format(buf_slice(line)) : NULL;
-        if (format != NULL) return error_set(error, STATUS_INVALID, "the input is %s", format);
-        if (c == 0) return error_set(error, STATUS_INVALID, "the line contains a zero byte");
     }
     TRY(finish_read(input, line, error));
     return c == EOF && line->len == 0 ? STATUS_NOT_FOUND : STATUS_OK;

@@ -22,7 +22,7 @@ struct cli_input {
 };
 
 /* Replaces `line` by the next line, without its line ending. NOT_FOUND: the file has ended.
- * INVALID: the input is not text. TOO_LARGE: the line exceeds CLI_INPUT_BYTES_MAX. IO: the read
+ * INVALID: the line has a zero byte. TOO_LARGE: the line exceeds CLI_INPUT_BYTES_MAX. IO: the read
  * failed. */
 enum status cli_input_line(struct cli_input *input, struct buf *line,
                            struct error *error) MUST_CHECK;

@@ -76,10 +76,12 @@ def the_rows_of_a_failed_copy_are_not_run_as_sql():
 def any_failure_shows_in_the_exit_status():
     for first in (b"SELECT nothing;", b"\\d absent", b"\\unknown"):
         equal(1, sql(script=first + b"\nSELECT 1;\n")[0], first.decode())
-    code, output, messages = sql(script="SELECT 1;\n".encode("utf-16"))
-    equal((1, b""), (code, output))
-    within(messages, "line 1", "UTF-16")
-    within(sql(script=gzip.compress(b"SELECT 1;"))[2], "gunzip")
+    statement = "SELECT 1;\n"
+    for script, advice in [(statement.encode("utf-16"), "UTF-16"), (statement.encode("utf-16-be"), "UTF-16"),
+                           (gzip.compress(statement.encode()), "gunzip"), (b"PGDMP\1\16\0\nSELECT 1;\n", "pg_restore")]:
+        code, output, messages = sql(script=script)
+        equal((1, b""), (code, output))
+        within(messages, "line 1", advice)
     with open(os.devnull, "rb") as read_only:
         equal((1, None, "cairn: cannot write the output\n"), sql("-c", "COPY (SELECT 1) TO STDOUT", stdout=read_only))
 
