@@ -25,6 +25,7 @@ import paper
 from chapter import BUILD, DEBUGGER, LEARNERS, WORK, Chapter, Trouble, names, read, write
 from overlay import CORES, WARNINGS, Overlay, build, plain_environment, tell_editors
 from project_limits import shorten
+from source_file import as_in_marks
 
 EXAMINER, TEST = "tests/sim/test_sim_examiner", "every_history_keeps_every_promise"
 CALM, SEEDS = 0, 60  # the history without faults (tests/sim/helpers/sitting_script.h), and how many follow it
@@ -183,7 +184,7 @@ def mark_of(part):
 
 
 def digest_of(part):
-    texts = [read(path) for path in map(path_of, part.files) if os.path.exists(path)]
+    texts = [as_in_marks(read(path)) for path in map(path_of, part.files) if os.path.exists(path)]
     return hashlib.sha256(repr(texts).encode()).hexdigest()
 
 

@@ -16,6 +16,7 @@ import mutants
 import layout
 from chapter import BUILD, LEARNERS, WORK, Trouble, read, write
 from overlay import DIGESTS, Overlay, build_reference, remembered, run, shortened, tell_editors
+from source_file import encode
 
 TEST = "test_hunt.c"
 MARK = ".planted"  # the hash of the patch's path: nobody reads the answer by accident
@@ -72,7 +73,7 @@ class Judge:
         self.chapter, self.path, self.suite = chapter, path, chapter.suites[0]
         command = [word for word in remembered(f"obj/tests/{chapter.name}/.flags") if word != "-Werror"]
         headers = "".join(map(DIGESTS.of, layout.folders(chapter.source)))
-        digest = hashlib.sha256((" ".join(command) + read(path) + headers).encode()).hexdigest()[:16]
+        digest = hashlib.sha256(encode(" ".join(command) + read(path) + headers)).hexdigest()[:16]
         self.object = f"{WORK}/hunt/{chapter.name}/{digest}.o"
         os.makedirs(os.path.dirname(self.object), exist_ok=True)
         done = run([*command, "-Wno-unused", "-c", "-o", self.object, path])

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import cfile
 import learner
 from chapter import LEARNERS, read
+from source_file import as_in_marks
 
 FOLDER = SimpleNamespace(learner=f"{LEARNERS}/labs/src", marks=f"{LEARNERS}/labs/src/.cairn")
 
@@ -44,7 +45,7 @@ class Lab(NamedTuple):
         return re.findall(r"^\| \d\. (.*?) \|", read(self.page), re.M)
 
     def digest(self) -> str:
-        return hashlib.sha256(read(self.path).encode()).hexdigest() if os.path.exists(self.path) else ""
+        return hashlib.sha256(as_in_marks(read(self.path)).encode()).hexdigest() if os.path.exists(self.path) else ""
 
     def record(self, digest: str, groups_passed: int) -> None:
         marks = learner.load_marks(FOLDER)

@@ -24,6 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import layout
 from chapter import BUILD, MAKE, ROOT, WORK, Trouble, read, source_of, write
+from source_file import encode
 
 # Learners' objects are checked for stray reads and writes, all of the program for leaks. The
 # reference's objects stay as they are: the memory allocator sees what they do with theirs, too.
@@ -97,7 +98,7 @@ class Digests:
             if folder not in self.known:
                 digest = hashlib.sha256()
                 for path in sorted(glob.glob(f"{folder}/*.h")):
-                    digest.update(os.path.basename(path).encode() + b"\0" + read(path).encode() + b"\0")
+                    digest.update(os.path.basename(path).encode() + b"\0" + encode(read(path)) + b"\0")
                 self.known[folder] = digest.hexdigest()
             return self.known[folder]
 
@@ -190,7 +191,7 @@ class Overlay:
         command = self.command(directory, learners)
         if any(path in files.values() for files in self.sources.values()):
             command += self.more_flags
-        key = hashlib.sha256(" ".join([*command, path]).encode() + b"\0" + read(path).encode())
+        key = hashlib.sha256(" ".join([*command, path]).encode() + b"\0" + encode(read(path)))
         for folder in [word for before, word in zip(command, command[1:]) if before == "-iquote"] + \
                 [os.path.dirname(path), "tests/harness"]:
             key.update(DIGESTS.of(folder).encode())

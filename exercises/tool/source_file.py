@@ -1,29 +1,39 @@
 """A learner's C file as their editor has saved it.
 
-The tools work on text with LF and without a byte order mark. Writing that text back keeps the file's encoding and
-every byte of the lines that did not change.
+The tools work on text with LF and without a byte order mark. Bytes that are not UTF-8 become lone surrogates, which
+`encode` turns into the same bytes again, so a file may use any encoding that the compiler takes.
 """
 from __future__ import annotations
 
-import codecs
 import difflib
+import io
 import re
+from pathlib import Path
 from typing import Sequence, TypeVar
 
 Line = TypeVar("Line")
+BYTE_ORDER_MARK = "\ufeff"
 
 
-def encoding_of(data: bytes) -> str:
-    """Latin-1 stands in for any legacy code page, because it maps every byte to a character and back."""
-    try:
-        data.decode("utf-8")
-    except UnicodeDecodeError:
-        return "latin-1"
-    return "utf-8"
+def read(path: str | Path) -> str:
+    return Path(path).read_text("utf-8-sig", "surrogateescape")
 
 
-def decode(data: bytes) -> str:
-    return re.sub(r"\r\n?", "\n", data.removeprefix(codecs.BOM_UTF8).decode(encoding_of(data)))
+def encode(text: str) -> bytes:
+    return text.encode("utf-8", "surrogateescape")
+
+
+def encode_like(original: bytes, text: str) -> bytes:
+    """With the original's byte order mark and line ending. A file that mixes line endings gets LF."""
+    with io.TextIOWrapper(io.BytesIO(original), "utf-8", "surrogateescape") as file:
+        mark = BYTE_ORDER_MARK if file.read().startswith(BYTE_ORDER_MARK) else ""
+        ending = file.newlines if isinstance(file.newlines, str) else "\n"
+    return encode(mark + text.replace("\n", ending))
+
+
+def as_in_marks(text: str) -> str:
+    """The text from which stored passes are hashed. Their format takes a file that is not UTF-8 as Latin-1."""
+    return encode(text).decode("latin-1") if re.search("[\udc80-\udcff]", text) else text
 
 
 def lines_of(text: str) -> list[str]:
@@ -38,16 +48,6 @@ def carry_over(old_keys: Sequence[str], old: Sequence[Line], new_keys: Sequence[
     for at_old, at_new, count in difflib.SequenceMatcher(None, old_keys, new_keys, False).get_matching_blocks():
         result[at_new:at_new + count] = old[at_old:at_old + count]
     return result
-
-
-def encode_like(original: bytes, text: str) -> bytes:
-    """New lines get the line ending that most of the file has."""
-    mark = codecs.BOM_UTF8 if original.startswith(codecs.BOM_UTF8) else b""
-    old = original[len(mark):].splitlines(keepends=True)
-    endings = re.findall(rb"\r\n?|\n", original)
-    ending, encoding = max((b"\n", b"\r\n", b"\r"), key=endings.count), encoding_of(original)
-    new = [line.encode(encoding).replace(b"\n", ending) for line in lines_of(text)]
-    return mark + b"".join(carry_over(lines_of(decode(original)), old, lines_of(text), new))
 
 
 def indented_like(model: str, text: str) -> list[str]:

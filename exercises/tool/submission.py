@@ -7,9 +7,9 @@ import shutil
 from pathlib import Path
 from typing import Callable
 
+import source_file
 from cfile import blank_noise
 from chapter import Chapter, Trouble
-from source_file import decode
 
 CHAPTER_FOLDER = re.compile(r"\d\d-[a-z]+")
 EXERCISES = ("project", "warmup", "labs", "exam")  # those of no chapter
@@ -64,7 +64,7 @@ def project_folders(upload: Path, files: list[Path]) -> list[Path]:
     sources = [path for path in files
                if path.suffix in (".c", ".h") and not any(map(CHAPTER_FOLDER.fullmatch, path.parts))]
     mains = {path.parent for path in sources
-             if DEFINES_NODE_START.search(blank_noise(decode((upload / path).read_bytes())))}
+             if DEFINES_NODE_START.search(blank_noise(source_file.read(upload / path)))}
     if len(mains) > 1:
         return [next((above for above in folder.parents if above.name == "src"), folder) for folder in sorted(mains)]
     return [Path(os.path.commonpath([path.parent for path in sources]))] if sources else []
@@ -82,7 +82,7 @@ def copy_sources(upload: Path, destination: Path, chapter: Chapter | None = None
     """Copies the files of the project, or of a chapter's exercise. If several folders could be meant, returns which
     one was taken, and why."""
     def differs(folder: Path, given: Callable[[str], str]) -> bool:
-        return any(decode((upload / path).read_bytes()) != given(path.name)
+        return any(source_file.read(upload / path) != given(path.name)
                    for path in files if path.parent == folder and chapter and path.name in chapter.files)
 
     def is_edited(folder: Path) -> bool:
