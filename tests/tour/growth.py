@@ -70,6 +70,7 @@ class Database:
             more = os.read(self.process.stdout.fileno(), 65536) if ready else b""
             assert more, f"no reply to {line!r} after {output!r}"
             output += more
+        assert not re.search(rb"(?m)^Chapter .*\n(?!  )", output), f"help has a heading without commands: {output!r}"
         return output.decode().rpartition(FIRST_LINE_OF_HELP)[0].strip()
 
     def psql(self, statement: str) -> str:
