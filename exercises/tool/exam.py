@@ -38,11 +38,25 @@ def path_of(file):
     return f"{DESK.learner}/{file.name}"
 
 
+def own_parts():
+    return [part.keep_released_files(DESK.learner) for part in paper.parts()]
+
+
+def compiled_path_of(file):
+    """A file that only earlier releases asked for is compiled behind released.h. The fingerprint defeats the cache."""
+    if file.contracts:
+        return path_of(file)
+    wrapper = f"{RESULTS}/released/{file.name}"
+    includes = [f'#include "{os.path.abspath(path)}"\n' for path in ("exercises/exam/released.h", path_of(file))]
+    write(wrapper, "".join([*includes, f"/* {learner.fingerprint(DESK)} */\n"]))
+    return wrapper
+
+
 def sources_of(parts):
     """As an overlay wants them."""
     sources = {}
     for file in (file for part in parts for file in part.files):
-        sources.setdefault(file.chapter, {})[file.name] = path_of(file)
+        sources.setdefault(file.chapter, {})[file.name] = compiled_path_of(file)
     return sources
 
 
@@ -191,7 +205,7 @@ def digest_of(part):
 def part_has_passed(number):
     """For `make progress`. Unlike mark_of, this survives a rebuild."""
     digest = learner.load_marks(DESK).get(f"part {number}")
-    return has_passed() or bool(digest) and digest == digest_of(paper.parts()[number - 1])
+    return has_passed() or bool(digest) and digest == digest_of(own_parts()[number - 1])
 
 
 def record(name, value):
@@ -292,7 +306,7 @@ def cluster(given):
     engine = given.get("ENGINE") or "lsm"
     directory = given.get("DIR") or f"data/exam-{engine}"
     print(f"  log, Raft, ranges and transactions: yours\n  engine {engine}, data in {directory}", file=sys.stderr)
-    print(f"BIN={mine.programs('exam/run', sources_of(paper.parts()))} DIR={directory} ENGINE={engine}")
+    print(f"BIN={mine.programs('exam/run', sources_of(own_parts()))} DIR={directory} ENGINE={engine}")
     return 0
 
 
@@ -325,7 +339,7 @@ def number(given, name, least, most):
 
 
 def main(given):
-    parts = paper.parts()
+    parts = own_parts()
     picked = [part for part in parts if number(given, "PART", 1, len(parts)) in (None, part.number)]
     seed, port = number(given, "SEED", 0, 10 ** 18), number(given, "PORT", 1, 65000) or 9001
     if lay(parts):

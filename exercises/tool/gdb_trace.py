@@ -54,6 +54,8 @@ def shown(value):
             return bytes_of(value)
         if kind.code == gdb.TYPE_CODE_PTR and kind.target().strip_typedefs().tag in BYTE_STRINGS and int(value):
             return bytes_of(value.dereference())
+        if kind.code == gdb.TYPE_CODE_STRUCT and kind.tag == "votes":
+            return listed(value["count"], lambda i: shown(value["items"][i]))
         if kind.code == gdb.TYPE_CODE_ENUM:
             return re.sub(r"^STATUS_|^CAIRN__\w+__", "", str(value))
         return short(value.format_string(max_depth=1, max_elements=8, symbols=False, repeat_threshold=4))

@@ -3,6 +3,7 @@
 The page is the only list. `## Part N: title` begins a part, which names its `Headers:` and `Tests:`; `### file.c` begins a
 file of some chapter; an item "- `name`, `name`: contract" asks for functions of that file. They are emptied. A static
 function that only they need goes altogether, unless the text under the file's title names it, which makes it a given one.
+A paragraph "If you began with release ..." lists a part's files in earlier releases.
 """
 import glob
 import os
@@ -91,6 +92,14 @@ class Part:
         self.files = [File(number, name, text) for name, text in zip(pieces[::2], pieces[1::2])]
         listed = re.search(r"^Headers:(.*?)^Tests:(.*?)^$", self.preface, re.M | re.S)
         self.headers, self.suites = quoted(listed[1]), quoted(listed[2])
+
+    def keep_released_files(self, folder):
+        """A candidate who has a file that only earlier releases asked for is examined on those releases' files."""
+        paragraph = re.search(r"^If you began with release .*?^$", self.preface, re.M | re.S)
+        released, today = quoted(paragraph[0]) if paragraph else [], {file.name: file for file in self.files}
+        if any(os.path.exists(f"{folder}/{name}") for name in released if name not in today):
+            self.files = [today.get(name) or File(self.number, name, "") for name in released]
+        return self
 
     def lines(self):
         return sum(file.lines() for file in self.files)

@@ -4,7 +4,7 @@
 #include "harness.h"
 #include "txn_stage.h"
 
-/* ---- latch_keys ----------------------------------------------------------------------------- */
+/* ---- occ_latch ------------------------------------------------------------------------------- */
 
 /* Alice has read "bob", and writes "alice". */
 static struct txn *alice_goes_home(void) {
@@ -93,7 +93,7 @@ TEST("1.2", 1, a_commit_latches_a_skipped_write_as_a_read) {
         fail_msg("A write with `skip` set writes nothing, but waits for a reader of its key.");
 }
 
-/* ---- write_and_record ----------------------------------------------------------------------- */
+/* ---- occ_commit ------------------------------------------------------------------------------ */
 
 TEST("1.2", 3, all_writes_of_a_commit_appear_and_its_client_learns_when) {
     stage_open((struct node_options){0});
@@ -104,7 +104,8 @@ TEST("1.2", 3, all_writes_of_a_commit_appear_and_its_client_learns_when) {
     expect_commit(STATUS_OK, txn, "A transaction writes two keys, without any conflict");
     expect_read("on", "alice", "\"alice\" and \"bob\" were committed together");
     expect_read("on", "bob", "\"alice\" and \"bob\" were committed together");
-    if (txn_commit_timestamp(txn) <= before) fail_msg("The reply to a commit lacks its timestamp.");
+    if (txn_commit_timestamp(txn) <= before)
+        fail_msg("The outcome of a commit does not carry the timestamp `now`.");
     stage_close();
 }
 
@@ -124,11 +125,8 @@ TEST("1.2", 4, the_record_of_a_commit_is_found_under_its_commit_id) {
     struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
     struct verdict first = sends_commit(&part);
     if (sends_commit(&part).timestamp != first.timestamp)
-        fail_msg("A commit arrived twice, and the duplicate found no record with its timestamp "
-                 "under its "
-                 "commit_id.\n"
-                 "A gateway that loses the reply queries that id; `id` only names the owner of "
-                 "the locks.");
+        fail_msg("A commit arrives twice, and gets another timestamp the second time.\n"
+                 "Is its outcome logged, and does the duplicate get the logged one?");
     stage_close();
 }
 
@@ -149,7 +147,23 @@ TEST("1.2", 4, a_commit_that_arrives_twice_takes_effect_once) {
     stage_close();
 }
 
-/* ---- check_reads ---------------------------------------------------------------------------- */
+static void do_raise_floor(void *arg) {
+    (void)arg;
+    raise_floor(&stage, 0, 0);
+}
+
+TEST("1.2", 4, a_commit_whose_abort_is_on_record_stays_aborted) {
+    stage_open((struct node_options){.nobody_resolves = true});
+    struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
+    somebody_writes("bob", "on");
+    node_spawn(&stage, do_raise_floor, NULL);
+    node_run(&stage);
+    expect_answer(OUTCOME(TOO_OLD), sends_commit(&part),
+                  "A commit arrives very late, and the range has already given it up as aborted");
+    stage_close();
+}
+
+/* ---- occ_validate ---------------------------------------------------------------------------- */
 
 TEST("1.3", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_open((struct node_options){0});
@@ -165,13 +179,30 @@ TEST("1.3", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_close();
 }
 
+TEST("1.3", 4, a_duplicate_of_a_commit_is_not_validated_again) {
+    stage_open((struct node_options){0});
+    struct part part = {.id = new_id(&stage),
+                        .reads = "alice",
+                        .read_timestamp = this_moment(),
+                        .writes = "alice",
+                        .value = "home"};
+    expect_answer(OUTCOME(COMMITTED), sends_commit(&part),
+                  "A commit has read \"alice\" and writes it, without any conflict");
+    expect_answer(OUTCOME(COMMITTED), sends_commit(&part),
+                  "A commit has read and written \"alice\". Its duplicate arrives, and would fail "
+                  "validation because of that very write");
+    stage_close();
+}
+
 TEST("1.3", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
     stage_open((struct node_options){0});
     somebody_writes("bob", "on");
     struct txn *alice = alice_goes_home();
     somebody_writes("carol", "on");
     somebody_writes("alice", "late");
-    expect_commit(STATUS_OK, alice, "Alice has read only \"bob\", which has not changed since");
+    expect_commit(STATUS_OK, alice,
+                  "Alice has read only \"bob\", which has not changed since. Another client has "
+                  "changed \"alice\", which she writes without having read it");
     stage_close();
 }
 
@@ -210,7 +241,7 @@ TEST("1.3", 1, two_commits_that_have_read_the_same_key_do_not_wait_for_each_othe
     stage_close();
 }
 
-/* ---- search_versions ------------------------------------------------------------------------ */
+/* ---- occ_validate, when the leader must search the engine ------------------------------------ */
 
 /* She reads three keys. Then a key changes, and a new leader remembers nothing. */
 static struct txn *reads_three_and_loses_her_leader(const char *changed) {
@@ -226,27 +257,27 @@ static struct txn *reads_three_and_loses_her_leader(const char *changed) {
     return alice;
 }
 
-TEST("1.4", 2, a_new_leader_finds_a_change_in_the_engine) {
+TEST("1.3", 2, a_new_leader_finds_a_change_in_the_engine) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("carol"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The second of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
+TEST("1.3", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("dave"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The last of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_does_not_take_old_versions_for_changes) {
+TEST("1.3", 2, a_new_leader_does_not_take_old_versions_for_changes) {
     expect_commit(STATUS_OK, reads_three_and_loses_her_leader("erin"),
                   "Alice has read three keys, and none has changed. Her range has a new leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_searches_the_whole_of_a_span) {
+TEST("1.3", 2, a_new_leader_searches_the_whole_of_a_span) {
     stage_open((struct node_options){0});
     struct part part = scanner();
     somebody_writes("carol", "on");
@@ -264,7 +295,7 @@ static void refresh_up_to_own_snapshot(void *arg) {
                  "changed. Only versions in (after, upto] are changes.");
 }
 
-TEST("1.4", 0, only_versions_within_the_interval_are_changes) {
+TEST("1.3", 0, only_versions_within_the_interval_are_changes) {
     stage_open((struct node_options){0});
     struct part first = {.id = new_id(&stage), .writes = "bob", .value = "on"};
     struct part reader = {.reads = "bob", .read_timestamp = sends_commit(&first).timestamp};
@@ -276,7 +307,7 @@ TEST("1.4", 0, only_versions_within_the_interval_are_changes) {
     stage_close();
 }
 
-TEST("1.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
+TEST("1.3", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
     stage_open((struct node_options){.would_block_percent = 50});
     for (int i = 0; i < 20; i++) {
         struct part part = scanner();
@@ -289,7 +320,7 @@ TEST("1.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchan
     stage_close();
 }
 
-TEST("1.4", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
+TEST("1.3", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
     char key[16];
     stage_open((struct node_options){0});
     struct txn *alice = alice_goes_home();

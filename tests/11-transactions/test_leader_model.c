@@ -44,7 +44,7 @@ static void change_leader(void) {
 
 /* ---- whole transactions --------------------------------------------------------------------- */
 
-PROPERTY_TEST("1.4", 1, a_commit_waits_exactly_if_a_latch_conflicts_with_one_of_its_keys, 60) {
+PROPERTY_TEST("1.3", 1, a_commit_waits_exactly_if_a_latch_conflicts_with_one_of_its_keys, 60) {
     size_t latched = draw_below(KEYS), written = draw_below(KEYS);
     bool is_exclusive = draw_bool(), waits = false;
     stage_open((struct node_options){0});
@@ -100,7 +100,7 @@ static void run_client(struct client *client, int name) {
     }
 }
 
-PROPERTY_TEST("1.4", 2, a_commit_is_rejected_exactly_if_something_that_it_read_has_changed, 100) {
+PROPERTY_TEST("1.3", 2, a_commit_is_rejected_exactly_if_something_that_it_read_has_changed, 100) {
     struct client clients[CLIENTS] = {{0}};
     open_range();
     for (size_t i = 0; draw_more(i, 2 * OPERATIONS); i++) {
@@ -184,7 +184,7 @@ static void check_reply(struct voter *voter, struct verdict reply) {
     expect_answer(voter->outcome, reply, "That message arrives");
     if (voter->outcome == OUTCOME(PREPARED) && voter->timestamp == 0) {
         assert_holds(2, reply.timestamp > voter->part.read_timestamp,
-                     "the vote lacks evaluation->ticket");
+                     "the yes vote does not carry the timestamp `now`");
         voter->timestamp = reply.timestamp;
     }
     assert_model(0, voter->timestamp, reply.timestamp);

@@ -1,11 +1,11 @@
-/* test_txn_coordinator.c - txn_commit_in_ranges against two scripted ranges, which answer at once
+/* test_txn_coordinator.c - two_phase_coordinate against two scripted ranges, which answer at once
  * and record what they are sent. */
 #include <inttypes.h>
 
 #include "heap_size.h"
 #include "property.h"
 #include "rpc.h"
-#include "txn_internal.h"
+#include "txn_coordinator.h"
 #include "txn_stage.h"
 
 enum behaviour { VOTES_YES, VOTES_NO, LOSES_ITS_YES, MISSES_PREPARE, IS_DOWN, FORGETS, IS_CROWDED };
@@ -16,7 +16,7 @@ static const char *const stories[] = {
     [LOSES_ITS_YES] = "votes yes, but the reply is lost; a PROBE would find the vote",
     [MISSES_PREPARE] = "never gets its PREPARE; a PROBE would make it vote no",
     [IS_DOWN] = "answers neither PREPARE nor PROBE",
-    [FORGETS] = "does not reply, and would answer a PROBE with FORGOTTEN",
+    [FORGETS] = "does not reply, and has deleted its record, so its vote stays missing",
     [IS_CROWDED] = "rejects the first attempt as CROWDED, and would vote yes on a new one"};
 
 enum { RANGES = 2, APPLE_TIMESTAMP = 20, PEAR_TIMESTAMP = 22 };
@@ -39,10 +39,12 @@ static struct co *stopping; /* is cancelled while the ranges hold its PREPAREs; 
 enum txn_fate txn_find_out(struct txn *txn, struct txn_id commit_id,
                            const struct slice *participants, size_t count,
                            struct txn_patience *patience, hlc_timestamp *timestamp) {
-    struct txn_round *round = txn_ask(txn, commit_id, participants, count, patience);
-    if (round == NULL) return TXN_FATE_OPEN;
-    enum txn_fate fate = txn_round_fate(round, timestamp, NULL);
-    txn_round_free(round);
+    struct coordinator gateway = coordinator_of_gateway(txn, commit_id, patience);
+    gateway.participants = participants;
+    gateway.participant_count = count;
+    struct outcome outcome = two_phase_count_votes(coordinator_send_probe(&gateway));
+    enum txn_fate fate = coordinator_fate(&gateway, outcome, timestamp);
+    coordinator_deinit(&gateway);
     return fate;
 }
 
@@ -259,7 +261,7 @@ static void commit_while_stopping(void *status) {
 TEST("2.4", 1, a_gateway_that_stops_before_the_votes_arrive_reports_an_unknown_outcome) {
     enum status status;
     open_ranges(VOTES_YES, VOTES_YES);
-    note("the node stops before the replies arrive, so send_prepare fails");
+    note("the node stops before the replies arrive, so all votes are missing");
     node_spawn(&stage, commit_while_stopping, &status);
     node_run(&stage);
     expect_no_decision();

@@ -10,63 +10,12 @@
 #include "txn_round.h"
 #include "txn_stage.h"
 
-enum { PARTS = 5 };
-
 static const char *fate_name(enum txn_fate fate) {
-    static const char *const names[] = {[TXN_FATE_OPEN] = "TXN_FATE_OPEN",
-                                        [TXN_FATE_COMMITTED] = "TXN_FATE_COMMITTED",
-                                        [TXN_FATE_ABORTED] = "TXN_FATE_ABORTED",
-                                        [TXN_FATE_FORGOTTEN] = "TXN_FATE_FORGOTTEN"};
+    static const char *const names[] = {[TXN_FATE_OPEN] = "unknown",
+                                        [TXN_FATE_COMMITTED] = "a commit",
+                                        [TXN_FATE_ABORTED] = "an abort",
+                                        [TXN_FATE_FORGOTTEN] = "unknown for good"};
     return names[fate];
-}
-
-static void note_part(const struct txn_round_part *part) {
-    note("{status %s, outcome %s, timestamp %" PRIu64 "}", status_name(part->status),
-         outcome_name(part->outcome), part->timestamp);
-}
-
-PROPERTY_TEST("2.1", 1, the_first_matching_row_of_the_table_gives_the_outcome, 1000) {
-    static const Cairn__TxnOutcome rejections[] = {OUTCOME(CONFLICT),  OUTCOME(KEY_EXISTS),
-                                                   OUTCOME(TOO_OLD),   OUTCOME(CROWDED),
-                                                   OUTCOME(ABANDONED), OUTCOME(OUTDATED)};
-    static const enum status failures[] = {STATUS_DEADLINE, STATUS_UNAVAILABLE,
-                                           STATUS_UNKNOWN_OUTCOME};
-    struct txn_round_part parts[PARTS] = {0};
-    struct txn_round round = {.parts = parts, .count = 1 + draw_below(PARTS)};
-    /* No transaction is committed in one range and rejected in another. */
-    bool commits = draw_bool(), is_decided = false, is_missing = false, is_forgotten = false;
-    hlc_timestamp decided = commits ? draw_u64(1, HLC_MAX) : 0, largest = 0, timestamp = 77;
-    for (struct txn_round_part *part = parts; part < parts + round.count; part++) {
-        Cairn__TxnOutcome outcomes[] = {OUTCOME(PREPARED), OUTCOME(PREPARED), OUTCOME(PREPARED),
-                                        OUTCOME(FORGOTTEN),
-                                        commits ? OUTCOME(COMMITTED) : draw_from(rejections)};
-        part->status = draw_chance(20) ? draw_from(failures) : STATUS_OK;
-        part->outcome = draw_from(outcomes);
-        part->timestamp = part->outcome == OUTCOME(COMMITTED)
-                              ? decided
-                              : draw_u64(1, commits ? decided : HLC_MAX);
-        note_part(part);
-        is_missing |= part->status != STATUS_OK;
-        if (part->status != STATUS_OK) continue;
-        is_decided |= part->outcome == outcomes[4];
-        is_forgotten |= part->outcome == OUTCOME(FORGOTTEN);
-        if (part->timestamp > largest) largest = part->timestamp;
-    }
-    enum txn_fate expected = is_decided     ? (commits ? TXN_FATE_COMMITTED : TXN_FATE_ABORTED)
-                             : is_missing   ? TXN_FATE_OPEN
-                             : is_forgotten ? TXN_FATE_FORGOTTEN
-                                            : TXN_FATE_COMMITTED;
-    const struct txn_round_part *refusal = NULL;
-    assert_string_equal(fate_name(expected),
-                        fate_name(txn_round_fate(&round, &timestamp, &refusal)));
-    if (expected == TXN_FATE_COMMITTED || expected == TXN_FATE_ABORTED)
-        assert_model(2, is_decided ? decided : largest, timestamp);
-    assert_holds(1,
-                 expected != TXN_FATE_ABORTED || (refusal && refusal->status == STATUS_OK &&
-                                                  refusal->outcome != OUTCOME(PREPARED) &&
-                                                  refusal->outcome != OUTCOME(FORGOTTEN)),
-                 "*refusal does not point to a part that has rejected");
-    assert_string_equal(fate_name(expected), fate_name(txn_round_fate(&round, &timestamp, NULL)));
 }
 
 /* ---- a transfer between two ranges ---------------------------------------------------------- */
@@ -112,6 +61,8 @@ EXHAUSTIVE_TEST("3.2", 2, a_range_decides_exactly_what_its_probes_establish) {
                                                  OUTCOME(CONFLICT), OUTCOME(FORGOTTEN)};
     static const enum txn_fate fates[] = {TXN_FATE_COMMITTED, TXN_FATE_COMMITTED, TXN_FATE_ABORTED,
                                           TXN_FATE_FORGOTTEN};
+    static const char *const stories[] = {"has voted yes", "has applied the commit", "has voted no",
+                                          "has deleted its record, so its vote is missing"};
     struct slice names[] = {SLICE_LITERAL("pear"), SLICE_LITERAL("apple")};
     size_t reply = draw_below(ARRAY_LEN(outcomes));
     bool asked_all = draw_bool(), is_lost = draw_bool();
@@ -122,13 +73,13 @@ EXHAUSTIVE_TEST("3.2", 2, a_range_decides_exactly_what_its_probes_establish) {
     round->parts[0].status = is_lost ? STATUS_DEADLINE : STATUS_OK;
     round->parts[0].outcome = outcomes[reply];
     hlc_timestamp later = round->parts[0].timestamp = this_moment();
-    note("txn_round_resolve with asked_all = %d and the parts", asked_all);
-    note_part(&round->parts[0]);
-    note_part(&round->parts[1]);
     enum txn_fate expected = is_lost || (reply == 0 && !asked_all) ? TXN_FATE_OPEN : fates[reply];
-    const char *fate =
-        fate_name(txn_round_resolve(round, asked_all, stage.kv, stage.env, apple.id));
-    assert_string_equal(fate_name(expected), fate);
+    note("a prepared range has probed the range of pear, which %s%s",
+         is_lost ? "does not reply, so its vote is missing" : stories[reply],
+         asked_all ? "" : "; there are more participants, which it has not asked");
+    enum txn_fate fate = txn_round_resolve(round, asked_all, stage.kv, stage.env, apple.id);
+    assert_holds(2, fate == expected, "the outcome is %s, but the range treats it as %s",
+                 fate_name(expected), fate_name(fate));
     txn_round_free(round);
     stage_pass_ms(10);
     struct verdict record = sends_probe(&apple);
@@ -170,7 +121,8 @@ EXHAUSTIVE_TEST("3.3", 4,
     open_transfer(false);
     gets_prepared(&apple);
     hlc_timestamp timestamp = is_prepared ? gets_prepared(&pear) : 0;
-    note("txn_keep_asking: one range is prepared; the other %s, and %d PROBEs to it are lost",
+    note("a gateway misses a vote: one range is prepared; the other %s, and %d PROBEs to it are "
+         "lost",
          is_prepared ? "is too" : "has had no PREPARE", inquiry.probes_to_lose);
     inquiry.txn = begins();
     range_kv_judge(stage.kv, lose_probes, &inquiry);
@@ -179,9 +131,10 @@ EXHAUSTIVE_TEST("3.3", 4,
     enum txn_fate expected = is_unreachable ? TXN_FATE_OPEN
                              : is_prepared  ? TXN_FATE_COMMITTED
                                             : TXN_FATE_ABORTED;
-    assert_string_equal(fate_name(expected), fate_name(inquiry.fate));
-    if (expected == TXN_FATE_COMMITTED) assert_model(4, timestamp, inquiry.timestamp);
+    assert_holds(4, inquiry.fate == expected, "the gateway's outcome is %s, and should be %s",
+                 fate_name(inquiry.fate), fate_name(expected));
+    assert_holds(4, expected != TXN_FATE_COMMITTED || inquiry.timestamp == timestamp,
+                 "the commit's timestamp is %" PRIu64 ", and should be %" PRIu64, inquiry.timestamp,
+                 timestamp);
     stage_close();
 }
-
-/* ---- the latches of a part ------------------------------------------------------------------ */

@@ -45,7 +45,7 @@ static void spoil_network(enum message_fate prepare, int probes_to_lose) {
     range_kv_judge(stage.kv, judge, NULL);
 }
 
-/* ---- leader_testify ------------------------------------------------------------------------- */
+/* ---- two_phase_on_probe ---------------------------------------------------------------------- */
 
 TEST("3.1", 1, a_prepare_that_arrives_after_a_probe_is_refused) {
     open_two_ranges(false);
@@ -53,7 +53,7 @@ TEST("3.1", 1, a_prepare_that_arrives_after_a_probe_is_refused) {
                   "A PROBE asks about a transaction that the range has never seen");
     expect_answer(
         OUTCOME(ABANDONED), sends_prepare(&to),
-        "A PROBE's reply was that the transaction is rejected. Then its PREPARE arrives, late");
+        "A range has answered a PROBE with no, which it must log. Then the PREPARE arrives, late");
     stage_close();
 }
 
@@ -68,28 +68,16 @@ TEST("3.1", 2, a_probe_learns_of_a_yes_and_does_not_take_it_back) {
     stage_close();
 }
 
-TEST("3.1", 1, a_probe_learns_of_a_commit_however_often_it_asks) {
+TEST("3.1", 1, a_probe_reports_a_no_vote) {
     open_two_ranges(false);
-    sends_decide(&from, gets_prepared(&from));
-    expect_answer(OUTCOME(COMMITTED), sends_probe(&from),
-                  "A PROBE asks about a transaction that is committed here");
-    expect_answer(OUTCOME(COMMITTED), sends_probe(&from),
-                  "A second PROBE asks about a transaction that is committed here");
+    from.must_be_absent = true;
+    sends_prepare(&from);
+    expect_answer(OUTCOME(KEY_EXISTS), sends_probe(&from),
+                  "A PROBE asks about a transaction against which this range has voted");
     stage_close();
 }
 
-TEST("3.1", 1, a_record_that_the_engine_cannot_read_at_once_does_not_count_as_missing) {
-    stage_open((struct node_options){.would_block_percent = 50, .nobody_resolves = true});
-    struct part part = {.id = new_id(&stage), .writes = "apple", .value = "50"};
-    sends_decide(&part, gets_prepared(&part));
-    for (int i = 0; i < 20; i++)
-        expect_answer(OUTCOME(COMMITTED), sends_probe(&part),
-                      "A PROBE asks about a committed transaction. The engine says WOULD_BLOCK, "
-                      "which must be returned like any failure");
-    stage_close();
-}
-
-/* ---- txn_round_resolve ---------------------------------------------------------------------- */
+/* ---- two_phase_take_over --------------------------------------------------------------------- */
 
 TEST("3.2", 2, what_all_have_prepared_is_committed_though_its_gateway_is_dead) {
     open_two_ranges(true);
@@ -136,7 +124,7 @@ static int decisions_after_parent_says(Cairn__TxnOutcome outcome) {
     stage_pass_ms(10);
     bool is_settled = fate == TXN_FATE_COMMITTED || fate == TXN_FATE_ABORTED;
     if (is_settled != (network.decisions > 0))
-        fail_msg("txn_round_resolve %s, and returns an outcome that contradicts this.",
+        fail_msg("A range that takes over %s, and reports an outcome that contradicts this.",
                  is_settled ? "sends no DECIDE" : "sends DECIDE");
     return network.decisions;
 }
@@ -145,12 +133,11 @@ TEST("3.2", 2, a_range_that_has_asked_only_its_parent_needs_more_than_a_yes) {
     open_two_ranges(false);
     spoil_network(MESSAGE_ARRIVES, 0);
     if (decisions_after_parent_says(OUTCOME(PREPARED)) > 0)
-        fail_msg("A range and its parent are prepared, and the other participants have not been "
-                 "probed.\n"
-                 "It sends DECIDE anyway.");
+        fail_msg("Two ranges have voted yes, and the votes of the others are missing.\n"
+                 "A DECIDE is sent anyway.");
     if (decisions_after_parent_says(OUTCOME(COMMITTED)) == 0 ||
         decisions_after_parent_says(OUTCOME(ABANDONED)) == 0)
-        fail_msg("A range's parent knows the outcome, and the range sends no DECIDE.");
+        fail_msg("The votes determine the outcome, but the range that took over sends no DECIDE.");
     stage_close();
 }
 
@@ -158,13 +145,12 @@ TEST("3.2", 2, a_forgotten_outcome_is_not_decided_again) {
     open_two_ranges(false);
     spoil_network(MESSAGE_ARRIVES, 0);
     if (decisions_after_parent_says(OUTCOME(FORGOTTEN)) > 0)
-        fail_msg("A PROBE is answered with FORGOTTEN, so the transaction may have committed or "
-                 "aborted.\n"
-                 "txn_round_resolve sends DECIDE anyway.");
+        fail_msg("A vote is missing because its record was deleted, so the outcome is unknown.\n"
+                 "A DECIDE is sent anyway.");
     stage_close();
 }
 
-/* ---- txn_keep_asking ------------------------------------------------------------------------ */
+/* ---- two_phase_keep_asking ------------------------------------------------------------------- */
 
 static struct txn *transfers(void) {
     struct txn *transfer = begins();
@@ -248,7 +234,7 @@ static void commit_and_get_cancelled(void *txn) {
     range_kv_judge(stage.kv, cancel_at_probe, co_self());
     enum status status = txn_commit(txn, NULL);
     if (status != STATUS_UNKNOWN_OUTCOME)
-        fail_msg("A gateway stops during a PROBE, so txn_ask returns NULL. Its client gets %s, "
+        fail_msg("A gateway stops during a PROBE, so all votes are missing. Its client gets %s, "
                  "although the outcome is unknown.",
                  status_name(status));
 }

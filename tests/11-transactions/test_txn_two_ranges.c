@@ -4,89 +4,86 @@
 
 #include "harness.h"
 #include "leader_internal.h"
+#include "property.h"
 #include "range_kv.h"
-#include "txn_round.h"
+#include "two_phase.h"
 #include "txn_stage.h"
 
-/* ---- txn_round_fate ------------------------------------------------------------------------- */
+/* ---- two_phase_count_votes ------------------------------------------------------------------- */
 
-struct answer {
-    bool heard;
-    Cairn__TxnOutcome outcome;
-    hlc_timestamp ticket;
-};
-#define SILENCE ((struct answer){.heard = false})
-#define SAYS(name, at) ((struct answer){true, OUTCOME(name), at})
+enum { VOTES_MAX = 5 };
 
-static void expect_fate_once(enum txn_fate expected, hlc_timestamp at,
-                             const struct answer *answers) {
-    static const char *const names[] = {"OPEN", "COMMITTED", "ABORTED", "FORGOTTEN"};
-    struct txn_round_part parts[3] = {0};
-    struct txn_round round = {.parts = parts, .count = 3};
-    char heard[128] = "";
-    for (size_t i = 0; i < round.count; i++) {
-        parts[i].status = answers[i].heard ? STATUS_OK : STATUS_UNAVAILABLE;
-        parts[i].outcome = answers[i].outcome;
-        parts[i].timestamp = answers[i].ticket;
-        char *end = heard + strlen(heard);
-        end += snprintf(end, 20, "%s%s", i > 0 ? ", " : "",
-                        answers[i].heard ? outcome_name(answers[i].outcome) : "silence");
-        if (answers[i].ticket > 0) snprintf(end, 20, " @%d", (int)answers[i].ticket);
-    }
-    hlc_timestamp timestamp = 99, again;
-    const struct txn_round_part *refusal = NULL;
-    enum txn_fate fate = txn_round_fate(&round, &timestamp, &refusal);
-    if (fate != expected)
-        fail_msg("Three ranges answer: %s.\nThe outcome is %s, and should be %s.", heard,
-                 (size_t)fate < ARRAY_LEN(names) ? names[fate] : "an invalid value",
-                 names[expected]);
-    if ((fate == TXN_FATE_COMMITTED || fate == TXN_FATE_ABORTED) && timestamp != at)
-        fail_msg("Three ranges answer: %s.\nThe timestamp is %" PRIu64 ", and should be %" PRIu64
-                 ".",
-                 heard, timestamp, at);
-    if (fate == TXN_FATE_ABORTED &&
-        (!refusal || refusal->status != STATUS_OK || refusal->outcome == OUTCOME(PREPARED)))
-        fail_msg("Three ranges answer: %s.\n*refusal does not point to the one that voted no.",
-                 heard);
-    assert_int_equal(expected, txn_round_fate(&round, &again, NULL));
+#define YES(at) ((struct vote){VOTE_YES, at})
+#define NO ((struct vote){VOTE_NO, 0})
+#define MISSING ((struct vote){VOTE_MISSING, 0})
+#define COMMIT(at) ((struct outcome){OUTCOME_COMMIT, at})
+#define ABORT ((struct outcome){OUTCOME_ABORT, 0})
+#define UNKNOWN ((struct outcome){OUTCOME_UNKNOWN, 0})
+
+static const char *name_of(struct outcome outcome) {
+    static const char *const names[] = {[OUTCOME_UNKNOWN] = "OUTCOME_UNKNOWN",
+                                        [OUTCOME_COMMIT] = "OUTCOME_COMMIT",
+                                        [OUTCOME_ABORT] = "OUTCOME_ABORT"};
+    return (size_t)outcome.kind < ARRAY_LEN(names) ? names[outcome.kind] : "an invalid value";
 }
 
-/* Whichever of them comes first. */
-static void expect_fate(enum txn_fate expected, hlc_timestamp at, struct answer a, struct answer b,
-                        struct answer c) {
-    const struct answer orders[][3] = {{a, b, c}, {b, c, a}, {c, a, b},
-                                       {a, c, b}, {b, a, c}, {c, b, a}};
+static void expect_count(struct outcome expected, const struct vote *votes, size_t count) {
+    char text[VOTES_MAX * sizeof(", yes at 18446744073709551615")] = "";
+    for (size_t i = 0, length = 0; i < count; i++, length = strlen(text)) {
+        const char *comma = i > 0 ? ", " : "";
+        if (votes[i].kind == VOTE_YES)
+            snprintf(text + length, sizeof(text) - length, "%syes at %" PRIu64, comma,
+                     votes[i].timestamp);
+        else
+            snprintf(text + length, sizeof(text) - length, "%s%s", comma,
+                     votes[i].kind == VOTE_NO ? "no" : "missing");
+    }
+    struct outcome outcome = two_phase_count_votes((struct votes){votes, count});
+    assert_holds(1, outcome.kind == expected.kind,
+                 "The votes are: %s.\nThe outcome is %s, and should be %s.", text, name_of(outcome),
+                 name_of(expected));
+    assert_holds(2, outcome.kind != OUTCOME_COMMIT || outcome.timestamp == expected.timestamp,
+                 "The votes are: %s.\nThe timestamp is %" PRIu64 ", and should be %" PRIu64 ".",
+                 text, outcome.timestamp, expected.timestamp);
+}
+
+static void expect_in_any_order(struct outcome expected, struct vote a, struct vote b,
+                                struct vote c) {
+    const struct vote orders[][3] = {{a, b, c}, {b, c, a}, {c, a, b},
+                                     {a, c, b}, {b, a, c}, {c, b, a}};
     for (size_t i = 0; i < ARRAY_LEN(orders); i++)
-        expect_fate_once(expected, at, orders[i]);
+        expect_count(expected, orders[i], ARRAY_LEN(orders[i]));
 }
 
 TEST("2.1", 2, when_all_have_prepared_it_is_committed_at_the_largest_ticket) {
-    expect_fate(TXN_FATE_COMMITTED, 30, SAYS(PREPARED, 10), SAYS(PREPARED, 30), SAYS(PREPARED, 20));
+    expect_in_any_order(COMMIT(30), YES(10), YES(30), YES(20));
 }
 
 TEST("2.1", 1, one_refusal_aborts_it_whatever_the_others_say) {
-    expect_fate(TXN_FATE_ABORTED, 0, SAYS(PREPARED, 10), SAYS(CONFLICT, 0), SAYS(PREPARED, 20));
-    expect_fate(TXN_FATE_ABORTED, 0, SILENCE, SAYS(CROWDED, 0), SAYS(PREPARED, 20));
-    expect_fate(TXN_FATE_ABORTED, 0, SAYS(FORGOTTEN, 0), SAYS(ABANDONED, 0), SAYS(PREPARED, 20));
-    expect_fate(TXN_FATE_ABORTED, 0, SAYS(PREPARED, 10), SAYS(TOO_OLD, 40), SAYS(PREPARED, 20));
+    expect_in_any_order(ABORT, YES(10), NO, YES(20));
+    expect_in_any_order(ABORT, MISSING, NO, YES(20));
 }
 
 TEST("2.1", 1, silence_is_neither_a_yes_nor_a_no) {
-    expect_fate(TXN_FATE_OPEN, 0, SAYS(PREPARED, 10), SILENCE, SAYS(PREPARED, 20));
-    expect_fate(TXN_FATE_OPEN, 0, SAYS(PREPARED, 10), SILENCE, SAYS(FORGOTTEN, 0));
+    expect_in_any_order(UNKNOWN, YES(10), MISSING, YES(20));
 }
 
-TEST("2.1", 1, a_range_that_has_heard_the_decision_speaks_for_all) {
-    expect_fate(TXN_FATE_COMMITTED, 30, SAYS(PREPARED, 10), SAYS(COMMITTED, 30), SILENCE);
-    expect_fate(TXN_FATE_COMMITTED, 30, SAYS(PREPARED, 10), SAYS(COMMITTED, 30),
-                SAYS(FORGOTTEN, 40));
+PROPERTY_TEST("2.1", 1, any_votes_give_the_outcome_that_the_invariants_state, 1000) {
+    struct vote votes[VOTES_MAX];
+    size_t count = 1 + draw_below(VOTES_MAX), yes_count = 0, no_count = 0;
+    hlc_timestamp largest = 0;
+    for (size_t i = 0; i < count; i++) {
+        votes[i] = !draw_chance(30) ? YES(draw_u64(1, HLC_MAX)) : draw_bool() ? NO : MISSING;
+        yes_count += votes[i].kind == VOTE_YES;
+        no_count += votes[i].kind == VOTE_NO;
+        if (votes[i].timestamp > largest) largest = votes[i].timestamp;
+    }
+    note("two_phase_count_votes with %zu votes", count);
+    struct outcome undecided_or_abort = no_count > 0 ? ABORT : UNKNOWN;
+    expect_count(yes_count == count ? COMMIT(largest) : undecided_or_abort, votes, count);
 }
 
-TEST("2.1", 1, a_range_that_has_forgotten_has_not_refused) {
-    expect_fate(TXN_FATE_FORGOTTEN, 0, SAYS(PREPARED, 10), SAYS(FORGOTTEN, 40), SAYS(PREPARED, 20));
-}
-
-/* ---- leader_vote ---------------------------------------------------------------------------- */
+/* ---- two_phase_on_prepare -------------------------------------------------------------------- */
 
 static void open_two_ranges(void) {
     stage_open((struct node_options){.borders = {"m"}, .nobody_resolves = true});
@@ -96,6 +93,31 @@ static void open_two_ranges(void) {
 
 static struct part writes_apple(const char *value) {
     return (struct part){.id = new_id(&stage), .writes = "apple", .value = value};
+}
+
+static bool holds_latches(void) { return store_status(stage.ranges[0].mvcc.store).undecided > 0; }
+
+static bool engine_has_prepared_part(void) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    struct span span = leader_prepared_span(&stage.ranges[0].commands, (struct txn_id){0}, &arena);
+    struct engine_iterator_options bounds = {.lower = span.start, .upper = span.end};
+    struct engine_iterator *it = engine_iterator_new(stage.engine, &bounds);
+    bool found = engine_iterator_seek_first(it);
+    engine_iterator_free(it);
+    arena_deinit(&arena);
+    return found;
+}
+
+TEST("2.2", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
+    open_two_ranges();
+    struct part part = writes_apple("50");
+    gets_prepared(&part);
+    if (!engine_has_prepared_part())
+        fail_msg(
+            "A range has voted yes, but the vote is not in its log, so a crash would lose it.");
+    assert_holds(3, holds_latches(), "a range has voted yes, but has not kept its latches");
+    stage_close();
 }
 
 TEST("2.2", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
@@ -124,6 +146,8 @@ TEST("2.2", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
     somebody_writes("apple", "0");
     expect_answer(OUTCOME(CONFLICT), sends_prepare(&part),
                   "A PREPARE arrives that has read \"apple\", which has changed since");
+    if (holds_latches())
+        fail_msg("A range has voted no, but still holds its latches. No DECIDE will release them.");
     somebody_writes("apple", "1");
     stage_close();
 }
@@ -179,19 +203,21 @@ TEST("2.2", 5, a_prepare_does_not_wait_for_an_older_transaction) {
     stage_close();
 }
 
-/* ---- leader_carry_out ----------------------------------------------------------------------- */
+/* ---- two_phase_on_decide --------------------------------------------------------------------- */
 
-TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
+TEST("2.3", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
     open_two_ranges();
-    struct part older = writes_apple("1"), younger = writes_apple("2");
-    older.rank = 1;
-    younger.rank = 2;
-    gets_prepared(&older);
-    sends_prepare(&younger);
-    sends_decide(&older, 0);
-    expect_answer(OUTCOME(CROWDED), sends_prepare(&younger),
-                  "A range has voted no, and the client got the abort. Later a duplicate of that "
-                  "PREPARE arrives");
+    for (int committed = 0; committed <= 1; committed++) {
+        struct part part = writes_apple("50");
+        hlc_timestamp ticket = gets_prepared(&part);
+        sends_decide(&part, committed ? ticket : 0);
+        if (engine_has_prepared_part())
+            fail_msg("A transaction was %s, but that outcome has not replaced the yes vote in the "
+                     "log. The next leader would take its latches again.",
+                     committed ? "committed" : "aborted");
+        assert_holds(3, !holds_latches(), "a transaction was %s, but has not released its latches",
+                     committed ? "committed" : "aborted");
+    }
     stage_close();
 }
 
@@ -211,35 +237,21 @@ TEST("2.3", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     expect_read(NOTHING, "lime", "A write to \"lime\" was prepared, and DECIDE said: aborted");
     expect_answer(OUTCOME(ABANDONED), sends_prepare(&part),
                   "A transaction was aborted. A duplicate of its PREPARE arrives, which must find "
-                  "the record under its commit_id");
+                  "that outcome in the log");
     stage_close();
 }
 
-static bool engine_has_prepared_part(void) {
-    struct arena arena;
-    arena_init(&arena, 0);
-    struct span span = leader_prepared_span(&stage.ranges[0].commands, (struct txn_id){0}, &arena);
-    struct engine_iterator_options bounds = {.lower = span.start, .upper = span.end};
-    struct engine_iterator *it = engine_iterator_new(stage.engine, &bounds);
-    bool found = engine_iterator_seek_first(it);
-    engine_iterator_free(it);
-    arena_deinit(&arena);
-    return found;
-}
-
-TEST("2.3", 0, a_decision_removes_the_prepared_part_from_the_engine) {
+TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
     open_two_ranges();
-    for (int committed = 0; committed <= 1; committed++) {
-        struct part part = writes_apple("50");
-        hlc_timestamp ticket = gets_prepared(&part);
-        if (!engine_has_prepared_part())
-            fail_msg("A range voted yes, but its engine has no prepared part.");
-        sends_decide(&part, committed ? ticket : 0);
-        if (engine_has_prepared_part())
-            fail_msg("A transaction was %s, but its prepared part is still in the engine. The next "
-                     "leader would take its latches again.",
-                     committed ? "committed" : "aborted");
-    }
+    struct part older = writes_apple("1"), younger = writes_apple("2");
+    older.rank = 1;
+    younger.rank = 2;
+    gets_prepared(&older);
+    sends_prepare(&younger);
+    sends_decide(&older, 0);
+    expect_answer(OUTCOME(CROWDED), sends_prepare(&younger),
+                  "A range has voted no, and the client got the abort. Later a duplicate of that "
+                  "PREPARE arrives");
     stage_close();
 }
 

@@ -200,9 +200,16 @@ const char *outcome_name(Cairn__TxnOutcome outcome) {
     return value ? value->name + strlen("TXN_") : "what is no outcome";
 }
 
+/* What a reply means to the rules, which see only outcomes and votes. */
+static const char *meaning(Cairn__TxnOutcome outcome) {
+    if (outcome == OUTCOME(COMMITTED) || outcome == OUTCOME(FORGOTTEN)) return "";
+    return outcome == OUTCOME(PREPARED) ? " (yes)" : " (no)";
+}
+
 void expect_answer(Cairn__TxnOutcome expected, struct verdict verdict, const char *story) {
-    if (verdict.status == STATUS_OK && verdict.outcome == expected) return;
-    fail_msg("%s.\nThe range answers %s, and should answer %s.", story,
-             verdict.status == STATUS_OK ? outcome_name(verdict.outcome) : told(verdict.status),
-             outcome_name(expected));
+    bool has_reply = verdict.status == STATUS_OK;
+    if (has_reply && verdict.outcome == expected) return;
+    fail_msg("%s.\nThe range answers %s%s, and should answer %s%s.", story,
+             has_reply ? outcome_name(verdict.outcome) : told(verdict.status),
+             has_reply ? meaning(verdict.outcome) : "", outcome_name(expected), meaning(expected));
 }

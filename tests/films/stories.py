@@ -32,6 +32,8 @@ COMMITS = {
     "lost-vote": ("Two-phase commit, with one reply lost", "lost-yes", None),
     "silence-taken-for-a-yes": ("A solution that counts a missing reply as a yes commits half of a transfer",
                                 "lost-no", "50-silence-taken-for-a-yes"),
+    "silence-taken-for-a-no": ("A solution that counts a missing reply as a no loses half of a committed transfer",
+                               "lost-probe", "35-silence-taken-for-a-no"),
 }
 TRANSFER = "A transfer moves 50 from apple to pear, which hold 100 each and lie in different ranges."
 # Each remark goes to the first event whose sentence matches.
@@ -65,6 +67,10 @@ REMARKS = {
     "silence-taken-for-a-yes": {
         "is lost": "A deposit has changed pear, so its range votes no",
         '"committed"': "The bug: silence is counted as a yes"},
+    "silence-taken-for-a-no": {
+        '"committed" to the client': "The client relies on this commit",
+        "PROBE": "After about a second, apple's range takes over",
+        "DECIDE abort": "The bug: it aborts, and discards its own half"},
     "35-counts-the-votes-of-its-last-election": {
         "node 3 leads in term 1": "Node 3 records node 1's vote of term 1",
         "election in term 3.*leads": "The bug: that old vote is counted again"},

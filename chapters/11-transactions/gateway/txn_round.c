@@ -1,5 +1,5 @@
-/* txn_round.c - sending to all parts, and collecting the answers. txn_fate.c says what they
- * mean. */
+/* txn_round.c - sending to all parts, and collecting the answers. txn_coordinator.c says what
+ * they mean. */
 #include "txn_round.h"
 
 #include "co.h"

@@ -79,9 +79,6 @@ enum txn_fate {
     TXN_FATE_ABORTED,   /* one has refused it */
     TXN_FATE_FORGOTTEN  /* it was so long ago that nobody can tell */
 };
-/* Of answers to PREPARE or PROBE. `refusal` (may be NULL): the part that says why it is aborted. */
-enum txn_fate txn_round_fate(const struct txn_round *round, hlc_timestamp *timestamp,
-                             const struct txn_round_part **refusal);
 
 /* Tells all parts of a round (each named by its first key) how the transaction ended (timestamp 0:
  * aborted); nobody waits for it. A range that does not hear it will ask. DECIDE and PROBE are of

@@ -1,20 +1,18 @@
 /* leader_commit.c - one command commits a transaction: look up, validate, stamp, write.
+ * The rules are in occ.c. This file calls them, and handles the message and the rare cases.
  *
  * Everything happens under latches on what was read and what is written, held until the batch is
  * applied: between the validation and the commit timestamp taking effect, nothing in these spans
  * moves. */
+#include <assert.h>
+
 #include "leader_batch.h"
-#include "leader_internal.h"
+#include "leader_participant.h"
 
 /* Others may read what it has only read. What it writes is its alone. */
 static void latch_keys(struct evaluation *evaluation, const Cairn__TxnCommit *part) {
-    for (size_t i = 0; i < part->n_reads; i++)
-        declaration_add(evaluation, leader_span_of(part->reads[i]), SPAN_READ);
-    for (size_t i = 0; i < part->n_writes; i++) {
-        const Cairn__TxnWrite *write = part->writes[i];
-        declaration_add(evaluation, span_point(STORE_SPACE_DATA, rpc_slice(write->key)),
-                        write->skip ? SPAN_READ : SPAN_WRITE);
-    }
+    struct participant participant = participant_of(evaluation, part, NULL);
+    occ_latch(&participant);
 }
 
 enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnCommit *part,
@@ -67,13 +65,12 @@ static enum status check_absent(struct evaluation *evaluation, const Cairn__TxnC
  * Otherwise the reply is left as it is. */
 static enum status check_reads(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
                                Cairn__TxnCommitReply *reply, struct error *error) {
-    bool changed;
-    struct slice key;
-    TRY(leader_spans_changed(evaluation, commit->reads, commit->n_reads, commit->read_timestamp,
-                             HLC_MAX, &changed, &key, error));
-    if (changed) {
+    struct participant participant = participant_of(evaluation, commit, error);
+    bool is_valid = occ_validate(&participant, commit->read_timestamp);
+    TRY(participant.status);
+    if (!is_valid) {
         reply->outcome = CAIRN__TXN_OUTCOME__TXN_CONFLICT;
-        reply->key = rpc_bytes(key);
+        reply->key = participant.rejection.key;
     }
     return STATUS_OK;
 }
@@ -91,39 +88,20 @@ enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommi
     return leader_check_by_batch(evaluation, commit, check_absent, reply, error);
 }
 
-/* It is valid. One batch holds its versions, at the command's ticket, and its record, for a gateway
- * that does not hear the answer and asks. The reply tells the ticket. */
-static void write_and_record(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
-                             Cairn__TxnCommitReply *reply) {
-    reply->commit_timestamp = evaluation->ticket;
-    leader_write_all(evaluation, commit, evaluation->ticket);
-    leader_record_write(evaluation, leader_txn_id(commit->commit_id),
-                        rpc_slice(commit->participant), CAIRN__TXN_OUTCOME__TXN_COMMITTED,
-                        evaluation->ticket);
-}
-
-/* A refusal leaves no trace: nobody sends the same commit again. */
-static void decide(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
-                   Cairn__TxnCommitReply *reply) {
-    if (reply->outcome == CAIRN__TXN_OUTCOME__TXN_COMMITTED) {
-        write_and_record(evaluation, commit, reply);
-        evaluation->makes_room = leader_makes_room(commit);
-    } else {
-        /* "It exists" is a read: it must not come from a leader that is none any more. */
-        evaluation->needs_barrier = reply->outcome == CAIRN__TXN_OUTCOME__TXN_KEY_EXISTS;
-    }
-}
-
 enum status leader_commit_evaluate(struct evaluation *evaluation, struct error *error) {
     const Cairn__TxnCommit *commit = evaluation->decoded;
+    struct participant participant = participant_of(evaluation, commit, error);
+    struct outcome outcome = occ_commit(&participant, evaluation->ticket);
+    TRY(participant.status);
+    assert(outcome.kind != OUTCOME_UNKNOWN && "occ_commit returns a commit or an abort");
     Cairn__TxnCommitReply reply = CAIRN__TXN_COMMIT_REPLY__INIT;
-    struct slice participant = rpc_slice(commit->participant);
-    bool decided;
-    TRY(leader_look_up(evaluation, leader_txn_id(commit->commit_id), participant, &decided, &reply,
-                       error));
-    if (!decided) {
-        TRY(leader_validate(evaluation, commit, &reply, error));
-        decide(evaluation, commit, &reply);
+    if (outcome.kind == OUTCOME_COMMIT) {
+        reply.commit_timestamp = outcome.timestamp;
+        evaluation->makes_room = leader_makes_room(commit);
+    } else {
+        reply = participant.rejection;
+        /* "It exists" is a read: it must not come from a leader that is none any more. */
+        evaluation->needs_barrier = reply.outcome == CAIRN__TXN_OUTCOME__TXN_KEY_EXISTS;
     }
     if (reply.outcome != CAIRN__TXN_OUTCOME__TXN_CROWDED) /* else it waits and comes again */
         evaluation_release(evaluation, leader_txn_id(commit->id));

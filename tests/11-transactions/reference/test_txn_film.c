@@ -1,6 +1,6 @@
-/* A transfer over two ranges, in which one vote is lost on its way to the gateway. With
- * CAIRN_FILM=folder, each test leaves its messages there as a film (exercises/tool/film.py), before
- * it checks the outcome. The lesson on two-phase commit shows them. */
+/* A transfer over two ranges, in which one reply is lost. With CAIRN_FILM=folder, each test leaves
+ * its messages there as a film (exercises/tool/film.py), before it checks the outcome. The lessons
+ * on two-phase commit and its recovery show them. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,9 +23,12 @@ struct tapped {
 };
 
 static struct buf film;
-static bool has_lost_a_vote;
+static bool loses_next_vote; /* of pear */
+static bool gateway_crashes; /* when only pear has got its DECIDE */
+static enum lane coordinator;
 
 static void record(enum lane from, enum lane to, const char *word, bool lost) {
+    if (from == to) return;
     buf_printf(&film,
                "{\"kind\":\"message\",\"node\":%d,\"to\":%d,\"word\":\"%s\",\"lost\":%s,"
                "\"says\":\"%s sends \\\"%s\\\" to %s%s\"}\n",
@@ -40,24 +43,27 @@ static void answered(struct kv_call *call, enum status status, struct slice repl
     mem_free(call->arg);
     if (status == STATUS_OK && tapped.call.command != TXN_DECIDE) {
         Cairn__TxnCommitReply *vote = cairn__txn_commit_reply__unpack(NULL, reply.len, reply.data);
-        bool lost = tapped.lane == PEAR && !has_lost_a_vote;
-        record(tapped.lane, GATEWAY, vote->outcome == OUTCOME(PREPARED) ? "votes yes" : "votes no",
+        bool lost = tapped.lane == PEAR && loses_next_vote;
+        const char *word = vote->outcome == OUTCOME(PREPARED) ? "votes yes" : "votes no";
+        record(tapped.lane, coordinator, vote->outcome == OUTCOME(COMMITTED) ? "committed" : word,
                lost);
         cairn__txn_commit_reply__free_unpacked(vote, NULL);
-        has_lost_a_vote |= lost;
+        if (lost) loses_next_vote = false;
         if (lost) status = error_set(&loss, STATUS_UNKNOWN_OUTCOME, "the reply is lost");
         if (lost) error = &loss;
     }
     tapped.from->done(tapped.from, status, reply, error);
 }
 
-/* Requests for votes are recorded as they leave the gateway, to show that they are concurrent. */
+/* Requests for votes are recorded as they are sent, to show that they are concurrent. */
 static enum message_fate depart(void *arg, uint32_t command, size_t range) {
     (void)arg;
     if (command == TXN_PREPARE || command == TXN_PROBE)
-        record(GATEWAY, range == 0 ? APPLE : PEAR, command == TXN_PREPARE ? "PREPARE" : "PROBE",
+        record(coordinator, range == 0 ? APPLE : PEAR, command == TXN_PREPARE ? "PREPARE" : "PROBE",
                false);
-    return MESSAGE_ARRIVES;
+    bool is_unsent =
+        gateway_crashes && coordinator == GATEWAY && command == TXN_DECIDE && range == 0;
+    return is_unsent ? MESSAGE_IS_LOST : MESSAGE_ARRIVES;
 }
 
 static void arrive(struct kv *kv, struct kv_call *call) {
@@ -66,7 +72,8 @@ static void arrive(struct kv *kv, struct kv_call *call) {
     if (call->command == TXN_DECIDE) {
         Cairn__TxnDecide *decide =
             cairn__txn_decide__unpack(NULL, call->payload.len, call->payload.data);
-        record(GATEWAY, lane, decide->commit_timestamp ? "DECIDE commit" : "DECIDE abort", false);
+        record(coordinator, lane, decide->commit_timestamp ? "DECIDE commit" : "DECIDE abort",
+               false);
         cairn__txn_decide__free_unpacked(decide, NULL);
     } else if (call->command != TXN_PREPARE && call->command != TXN_PROBE) {
         kv_start(tap->range, call);
@@ -96,10 +103,21 @@ static void save_film(const char *name) {
     buf_deinit(&film);
 }
 
+/* The range of apple has voted yes, and must find out the outcome by itself. */
+static void crash_gateway(void) {
+    buf_printf(&film,
+               "{\"kind\":\"note\",\"node\":%d,\"says\":\"the gateway crashes before it has sent "
+               "DECIDE to the range of apple\"}\n",
+               GATEWAY);
+    coordinator = APPLE;
+    loses_next_vote = true;
+    stage_pass_ms(5000);
+}
+
 /* With `deposit`, pear changes after the transfer has read it. */
 static enum status transfer(bool deposit, const char *name) {
     static const struct kv_ops ops = {.start = arrive};
-    stage_open((struct node_options){.borders = {"m"}, .nobody_resolves = true});
+    stage_open((struct node_options){.borders = {"m"}, .nobody_resolves = !gateway_crashes});
     somebody_writes("apple", "100");
     somebody_writes("pear", "100");
     struct txn *txn = begins();
@@ -113,11 +131,13 @@ static enum status transfer(bool deposit, const char *name) {
     }
     range_kv_delay(stage.kv, NS_PER_MS);
     range_kv_judge(stage.kv, depart, NULL);
-    has_lost_a_vote = false;
+    coordinator = GATEWAY;
+    loses_next_vote = !gateway_crashes;
     record(CLIENT, GATEWAY, "COMMIT", false);
     enum status status = commits(txn);
     record(GATEWAY, CLIENT, status == STATUS_OK ? "committed" : "aborted", false);
     stage_pass_ms(100);
+    if (gateway_crashes) crash_gateway();
     for (size_t i = 0; i < ARRAY_LEN(taps); i++)
         stage.ranges[i].kv = taps[i].range;
     save_film(name);
@@ -134,5 +154,14 @@ TEST("2", 1, a_lost_yes_is_requested_again_and_the_transfer_commits) {
 TEST("2", 1, a_lost_no_is_not_taken_for_a_yes) {
     assert_status(STATUS_CONFLICT, transfer(true, "lost-no"));
     expect_read("100", "apple", "A transfer has aborted");
+    stage_close();
+}
+
+TEST("3", 2, a_lost_reply_to_a_probe_is_not_taken_for_a_no) {
+    gateway_crashes = true;
+    assert_status(STATUS_OK, transfer(false, "lost-probe"));
+    gateway_crashes = false;
+    expect_read("50", "apple", "A transfer has committed");
+    expect_read("150", "pear", "A transfer has committed");
     stage_close();
 }
