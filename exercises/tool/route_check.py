@@ -45,7 +45,7 @@ def text_problems(page: Page) -> Iterator[Problem]:
             continue
         line = text.count("\n", 0, sentence.start()) + 1
         for path in filter(route.is_optional, pages_named(sentence[0], route.stops()[page.path])):
-            yield page.path, line, f'the course skips {path}: explain here what is needed, and call that page "optional"'
+            yield page.path, line, f'"Next" skips {path}: explain here what is needed, and call that page "optional"'
 
 
 def problems() -> Iterator[Problem]:
