@@ -35,6 +35,14 @@ enum status txn_scan_is_empty(struct txn *txn, struct txn_scan scan, bool *empty
     return status;
 }
 
+enum status txn_require_empty(struct txn *txn, struct txn_scan scan, bool *empty,
+                              struct error *error) {
+    scan.flags = TXN_LOOSE;
+    TRY(txn_scan_is_empty(txn, scan, empty, error));
+    scan.flags = TXN_KEEP;
+    return *empty ? txn_scan_is_empty(txn, scan, empty, error) : STATUS_OK;
+}
+
 static enum status clear_in_range(struct txn *txn, struct buf *start, struct slice end,
                                   hlc_timestamp unused_since, uint64_t *keys, struct error *error) {
     arena_reset(&txn->call_arena);

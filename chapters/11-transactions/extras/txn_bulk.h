@@ -22,6 +22,11 @@ void txn_write_all_tombstones(struct txn *txn);
 enum status txn_scan_is_empty(struct txn *txn, struct txn_scan scan, bool *empty,
                               struct error *error) MUST_CHECK;
 
+/* The same for a caller that relies on the answer "empty": the commit then validates the span, at
+ * every isolation level. A span that has rows may change freely. The scan's flags are ignored. */
+enum status txn_require_empty(struct txn *txn, struct txn_scan scan, bool *empty,
+                              struct error *error) MUST_CHECK;
+
 /* Sends MVCC_CLEAR for the part of [start, end) that lies in the range of `start`, and advances
  * `start` past that part. The deletion takes effect at once, whether or not the transaction
  * commits; mvcc_clear.h has the preconditions. *keys is the number of deleted keys that had a

@@ -57,9 +57,6 @@ enum status txn_lock_free_as(struct txn *txn, unsigned flags, const struct slice
  * fence, but it still guards what was read or written under the prefix. Never suspends. */
 void txn_withdraw_fence(struct txn *txn, struct slice prefix);
 
-/* At TXN_READ_COMMITTED, moves the reads of the running statement to `moment` (0: now). */
-void txn_move_statement(struct txn *txn, hlc_timestamp moment);
-
 /* Validates [start, end) from the read timestamp on, as if the span had been read with TXN_KEEP.
  * The transaction must have a read timestamp. txn_release_since ends this validation, at every
  * isolation level. */

@@ -54,7 +54,7 @@ enum status txn_catch_up(struct txn *txn, hlc_timestamp moment, struct error *er
     TRY(txn_enter(txn, error));
     arena_reset(&txn->call_arena);
     enum status status = txn_refresh(txn, moment, error);
-    if (status == STATUS_OK && txn->read_timestamp < moment) txn->read_timestamp = moment;
+    if (status == STATUS_OK) status = txn_snapshot_advance(txn, moment, error);
     return txn_leave(txn, status);
 }
 

@@ -20,14 +20,16 @@ void txn_own(struct txn *txn, struct slice prefix);
 bool txn_owns(const struct txn *txn, struct slice key, txn_savepoint_id *since);
 /* Whether any transaction that has not been freed owns the key. Never suspends. */
 bool txn_manager_owns(const struct txn_manager *manager, struct slice key);
-/* Begins an independent transaction with the same manager and request as `txn`. Never suspends. */
+/* Begins an independent transaction with the same manager and request as `txn`. The commit of
+ * `txn` does not validate what this one reads, so its correctness must not depend on that. Never
+ * suspends. */
 struct txn *txn_begin_beside(const struct txn *txn);
 /* Copies the buffered writes of `from` into `txn`, which must not have written the same keys. Never
  * suspends. TOO_LARGE: they do not fit in the write buffer. */
 enum status txn_take_writes(struct txn *txn, const struct txn *from,
                             struct error *error) MUST_CHECK;
 /* Advances the read timestamp to `moment`, a timestamp from the oracle. CONFLICT: something that
- * the transaction has read has changed by then. */
+ * the transaction has read has changed by then, or its snapshot is pinned (txn_snapshot.h). */
 enum status txn_catch_up(struct txn *txn, hlc_timestamp moment, struct error *error) MUST_CHECK;
 
 /* An alternative to txn_catch_up that keeps the snapshot: only the keys with this prefix are read

@@ -20,6 +20,7 @@
 #include "txn_lock_log.h"
 #include "txn_locks_internal.h"
 #include "txn_predicate.h"
+#include "txn_snapshot.h"
 
 struct txn_manager {
     struct txn_manager_options options;
@@ -62,6 +63,7 @@ struct txn {
 
     enum txn_isolation isolation;
     hlc_timestamp read_timestamp, commit_timestamp;
+    bool is_pinned;                    /* txn_snapshot.h */
     struct read_set reads;             /* what must not change until the commit */
     struct read_set seen;              /* what must not either if the snapshot is to move */
     hlc_timestamp unchanged_timestamp; /* up to which they have not; 0: nothing was read */

@@ -21,11 +21,13 @@ void txn_read_at(struct txn *txn, hlc_timestamp moment) {
     if (txn->isolation != TXN_READ_COMMITTED) return;
     if (txn->history.first_snapshot == 0) txn->history.first_snapshot = txn->read_timestamp;
     txn->read_timestamp = moment;
+    txn->is_pinned = false;
     txn->lock_log.newest = 0;
     txn_fences_begin_statement(txn, moment != 0);
 }
 
 hlc_timestamp txn_moment_of(const struct txn *txn, struct slice key) {
+    if (txn->read_timestamp == 0) return 0; /* a new snapshot is later than every adoption */
     hlc_timestamp adopted = txn_adopted_at(txn, key);
     return adopted > txn->read_timestamp ? adopted : txn->read_timestamp;
 }

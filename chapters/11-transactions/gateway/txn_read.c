@@ -106,8 +106,7 @@ enum status txn_refresh(struct txn *txn, hlc_timestamp to, struct error *error) 
         TRY(txn_follow_borders(txn, &times, error));
     if (status != STATUS_OK) return status;
     txn->unchanged_timestamp = to;
-    if (txn->isolation != TXN_READ_COMMITTED) txn->read_timestamp = to;
-    return STATUS_OK;
+    return txn->isolation == TXN_READ_COMMITTED ? STATUS_OK : txn_snapshot_advance(txn, to, error);
 }
 
 /* ---- asking the leader ---------------------------------------------------------------------- */

@@ -56,8 +56,8 @@ void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_tabl
 enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
                                       struct sql_table *out, struct sql_error *error) MUST_CHECK;
 
-/* Whether the table's storage has no key at present, and none that the view's transaction has
- * written. Unlike the others, it suspends. */
+/* Whether the table's storage has no key in the snapshot, and none that the view's transaction has
+ * written. If so, the commit validates that it is still empty. Unlike the others, it suspends. */
 enum status catalog_storage_is_empty(struct sql_catalog_view *view, const struct sql_table *table,
                                      bool *empty, struct sql_error *error) MUST_CHECK;
 

@@ -38,10 +38,11 @@ struct sql_statement_frame {
     struct sql_trigger_log *trigger_log;     /* sql_triggers.h; NULL unless it writes rows */
     bool runs_inner;                         /* a statement of sql_inner.h */
     bool keeps_reads;                        /* its reads are validated at the commit */
-    bool loose_reads; /* its reads are never validated; overrides keeps_reads */
-    /* Saved from the catalog view while another frame is on top of this one: */
+    bool loose_reads;     /* its reads are never validated; overrides keeps_reads */
+    bool functions_wrote; /* a function that it has called has written to a table */
+    /* Saved while another frame is on top of this one: */
     struct sql_catalog_pins *pins;
-    bool loose_catalog;
+    bool loose_catalog, snapshot_was_pinned;
 };
 
 struct sql_context {

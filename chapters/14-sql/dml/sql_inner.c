@@ -12,11 +12,15 @@
 #include "sql_references.h"
 #include "sql_run.h"
 #include "sql_system.h"
+#include "sql_walk.h"
+#include "txn_locks.h"
+#include "txn_snapshot.h"
 
 void sql_frame_push(struct sql_context *context, struct sql_statement_frame *outer) {
     *outer = context->frame;
     outer->pins = context->catalog.pins;
     outer->loose_catalog = context->catalog.loose;
+    outer->snapshot_was_pinned = txn_snapshot_is_pinned(sql_transaction(context));
     context->frame = (struct sql_statement_frame){.outer = outer};
     context->catalog.pins = NULL;
     context->catalog.loose = false;
@@ -29,6 +33,7 @@ void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame
     context->frame = *outer;
     context->catalog.pins = outer->pins;
     context->catalog.loose = outer->loose_catalog;
+    txn_snapshot_set_pinned(context->txn, outer->snapshot_was_pinned);
     sql_references_add(context, unsettled);
 }
 
@@ -103,6 +108,22 @@ static enum status prepare(struct sql_context *context, struct sql_prepared *pre
     return STATUS_OK;
 }
 
+/* A statement with loose reads is serialized at its snapshot. That does not hold for what its
+ * functions have written, so a serializable commit then validates the tables after all. */
+static enum status validate_if_functions_wrote(struct sql_context *context,
+                                               const struct bound_statement *bound,
+                                               struct sql_error *error) {
+    if (!context->frame.loose_reads || !context->frame.functions_wrote ||
+        txn_isolation_level(context->txn) != TXN_SERIALIZABLE)
+        return STATUS_OK;
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        const struct sql_table *table = bound->accesses[i].table;
+        if (sql_has_rows(table) && !sql_system_is(table))
+            TRY(sql_watch_rows(context->txn, table, error));
+    }
+    return STATUS_OK;
+}
+
 struct inner_run {
     struct sql_context *context;
     struct sql_prepared *prepared;
@@ -126,7 +147,8 @@ static enum status run_statement(void *arg, struct sql_error *error) {
     enum status status = sql_dml_execute(context, &request, &inner->rows, &returned, error);
     sql_catalog_view_keep(&context->catalog, &prepared->pins);
     sql_run_free(returned);
-    return status;
+    TRY(status);
+    return validate_if_functions_wrote(context, prepared->bound, error);
 }
 
 enum status sql_inner_become(struct sql_context *context, uint32_t role,

@@ -8,6 +8,7 @@
 #include "sql_references_internal.h"
 #include "txn_locks.h"
 #include "txn_predicate.h"
+#include "txn_snapshot.h"
 
 enum { KEYS_AT_ONCE = 500 };
 
@@ -68,11 +69,10 @@ static enum status fetch_key(struct question *question, struct sql_error *error)
 static enum status renew_tables(struct question *question, struct sql_error *error) {
     struct sql_catalog_view *catalog = &question->context->catalog;
     struct sql_catalog_pins *outer = catalog->pins;
-    hlc_timestamp moment = txn_read_timestamp(catalog->txn);
     catalog->pins = &question->pins;
-    txn_move_statement(catalog->txn, 0);
+    struct txn_snapshot snapshot = txn_snapshot_push(catalog->txn);
     enum status status = fetch_key(question, error);
-    if (moment != 0) txn_move_statement(catalog->txn, moment);
+    txn_snapshot_pop(catalog->txn, snapshot);
     catalog->pins = outer;
     question->dropped = status == STATUS_NOT_FOUND;
     return status;
@@ -141,11 +141,10 @@ static enum status ask(struct question *question, const struct ast_statement *st
                                          .unvalidated = validation == VALIDATE_LATER};
     /* Children may have been committed while the statement waited for their parent's lock. */
     struct txn *txn = question->context->txn;
-    hlc_timestamp moment = txn_read_timestamp(txn);
-    txn_move_statement(txn, 0);
+    struct txn_snapshot snapshot = txn_snapshot_push(txn);
     enum status status = sql_inner_run(question->context, &question->inner, error);
     question->moment = txn_read_timestamp(txn);
-    if (moment != 0) txn_move_statement(txn, moment);
+    txn_snapshot_pop(txn, snapshot);
     if (statement->kind != AST_SELECT)
         sql_catalog_view_keep(&question->context->catalog, &question->pins);
     return status;

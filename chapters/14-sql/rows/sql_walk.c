@@ -4,6 +4,7 @@
 #include "co.h"
 #include "sql_entry.h"
 #include "sql_shards.h"
+#include "txn_locks.h"
 
 struct page_reader {
     struct row_decoder decoder;
@@ -157,4 +158,18 @@ enum status sql_walk_bound(struct sql_walk *walk, struct txn *txn, struct sql_er
 void sql_walk_deinit(struct sql_walk *walk) {
     buf_deinit(&walk->next);
     buf_deinit(&walk->end);
+}
+
+/* Storage that the transaction owns is written only on its behalf. */
+enum status sql_watch_rows(struct txn *txn, const struct sql_table *table,
+                           struct sql_error *error) {
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    struct error lower;
+    enum status status = STATUS_OK;
+    sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
+    if (!txn_owns(txn, buf_slice(&start), NULL))
+        status = txn_watch_span(txn, buf_slice(&start), buf_slice(&end), &lower);
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return status == STATUS_OK ? status : sql_error_from(error, &lower);
 }

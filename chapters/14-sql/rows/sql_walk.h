@@ -40,4 +40,9 @@ enum status sql_walk_decode(const struct sql_table *table, const struct txn_row 
                             struct budget *memory, sql_visit_rows visit, void *arg,
                             struct sql_error *error) MUST_CHECK;
 
+/* Lets the commit fail if another transaction writes a row of the table after the read timestamp,
+ * which the transaction must have. It reads no row. */
+enum status sql_watch_rows(struct txn *txn, const struct sql_table *table,
+                           struct sql_error *error) MUST_CHECK;
+
 #endif

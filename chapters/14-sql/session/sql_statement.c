@@ -36,6 +36,7 @@
 #include "sql_write_limit.h"
 #include "txn_history.h"
 #include "txn_locks.h"
+#include "txn_snapshot.h"
 
 enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30, QUEUED_ATTEMPTS_MAX = 1000 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
@@ -91,6 +92,7 @@ enum status sql_statement_end(struct sql_session *session, enum status status,
     env_timer_stop(&session->timeout);
     sql_plugins_end_statement(&session->context);
     sql_system_forget(&session->context);
+    if (session->context.txn) txn_snapshot_set_pinned(session->context.txn, false);
     session->running = false;
     status = sql_expect_leave(&session->expectations, status, error);
     if (status != STATUS_OK && strcmp(error->sqlstate, SQLSTATE_INTERNAL_ERROR) == 0)

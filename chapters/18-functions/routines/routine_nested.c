@@ -13,7 +13,6 @@
 #include "sql_path.h"
 #include "sql_plugin_api.h"
 #include "sql_run.h"
-#include "txn_locks.h"
 
 /* ---- what may be nested ---------------------------------------------------------------------- */
 
@@ -121,10 +120,10 @@ enum status routine_nested_begin(struct routine_nested *nested, struct sql_conte
     *nested = (struct routine_nested){.context = context,
                                       .prepared = prepared,
                                       .is_volatile = is_volatile,
-                                      .moment = txn_read_timestamp(sql_transaction(context)),
+                                      .writes_begun = context->writes_begun,
                                       .hides_rows = context->identity.hides_rows};
     sql_frame_push(context, &nested->outer);
-    if (is_volatile) txn_move_statement(context->txn, 0);
+    if (is_volatile) nested->snapshot = txn_snapshot_push(context->txn);
     sql_statement_go_on(context);
     TRY(check_kind(nested, error));
     TRY(sql_access_find_user_schema(context, error));
@@ -135,10 +134,10 @@ enum status routine_nested_begin(struct routine_nested *nested, struct sql_conte
 
 void routine_nested_end(struct routine_nested *nested) {
     struct sql_context *context = nested->context;
+    if (nested->is_volatile) txn_snapshot_pop(context->txn, nested->snapshot);
     sql_frame_pop(context, &nested->outer);
+    context->frame.functions_wrote |= context->writes_begun != nested->writes_begun;
     context->identity.hides_rows |= nested->hides_rows;
-    if (nested->is_volatile && nested->moment != 0)
-        txn_move_statement(context->txn, nested->moment);
 }
 
 /* ---- running --------------------------------------------------------------------------------- */

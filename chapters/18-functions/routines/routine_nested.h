@@ -7,6 +7,7 @@
 #define CAIRN_ROUTINE_NESTED_H
 
 #include "sql_prepared.h"
+#include "txn_snapshot.h"
 
 /* What the statement returns. The caller sets the first three members. */
 struct routine_rows {
@@ -27,7 +28,8 @@ struct routine_nested {
     struct sql_context *context;
     struct sql_prepared *prepared;
     bool is_volatile;
-    hlc_timestamp moment;
+    struct txn_snapshot snapshot;
+    uint64_t writes_begun;
     struct sql_statement_frame outer;
     bool hides_rows;
 };

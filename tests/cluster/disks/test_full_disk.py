@@ -4,26 +4,13 @@ from concurrent.futures import ThreadPoolExecutor
 from cairntest import pgwire
 from cairntest.check import equal, fails, slow, test, within
 from cairntest.processes import SLOW, until
-from helpers.full_disk import (RANDOM_KB, RESERVE_MIB, Ballast, accepts_writes, disk_full, ledger_is_intact, run,
-                               running_jobs)
+from helpers.full_disk import RANDOM_KB, accepts_writes, disk_full, fill_disks, ledger_is_intact, run, running_jobs
 
 WIDE_COLUMNS = ", ".join(f"column_with_a_name_of_some_length_{k} int DEFAULT {k}" for k in range(1598))
 SLOW_ROWS = """
     CREATE TABLE slow AS SELECT generate_series(1, 20000) AS id;
     CREATE FUNCTION slowly() RETURNS int LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.002); RETURN 1; END'"""
 SLOW_JOB = "ALTER TABLE slow ADD more int DEFAULT slowly()"
-
-
-def fill_disks(cluster, disks):
-    """Leaves most of the reserve."""
-    ballasts = [Ballast(disk) for disk in disks]
-
-    def refuses():
-        for ballast in ballasts:
-            ballast.leave(RESERVE_MIB - 30)
-        return not accepts_writes(cluster[1])
-    until("writes are refused", refuses)
-    return ballasts
 
 
 @test

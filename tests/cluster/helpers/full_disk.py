@@ -7,7 +7,7 @@ import sys
 
 from cairntest import pgwire, processes
 from cairntest.check import equal, skip
-from cairntest.processes import SLOW, Cluster, run_program
+from cairntest.processes import SLOW, Cluster, run_program, until
 
 MIB = 1024 * 1024
 ROWS = 100
@@ -85,6 +85,18 @@ class Ballast:
     def drop(self):
         self.file.close()
         os.remove(self.path)
+
+
+def fill_disks(cluster, disks):
+    """Leaves most of the reserve."""
+    ballasts = [Ballast(disk) for disk in disks]
+
+    def refuses():
+        for ballast in ballasts:
+            ballast.leave(RESERVE_MIB - 30)
+        return not accepts_writes(cluster[1])
+    until("writes are refused", refuses)
+    return ballasts
 
 
 def disk_full(sizes_mib, act, flags=()):
