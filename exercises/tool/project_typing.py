@@ -57,7 +57,11 @@ def text_in_scope(snippet: Snippet, text: str) -> str:
 
 def searched_text(snippet: Snippet, text: str) -> str:
     """Where to look for the snippet's lines. Code that replaces a definition may define other names too."""
-    return text_in_scope(snippet, text) if snippet.is_diff else text
+    if not snippet.place.startswith("replace `"):
+        return text_in_scope(snippet, text)
+    spans = [span for name, span in definitions(text).items()
+             if name in definitions("\n".join(snippet.lines)) or span == scope_of(snippet, text)]
+    return "\n".join(line for span in spans for line in lines_in(text)[span.start:span.stop])
 
 
 def side_of(diff: Sequence[str], mark: str) -> list[str]:
@@ -114,9 +118,9 @@ def hunks_of(diff: Sequence[str]) -> list[range]:
     return [range(run[0], run[-1] + 1) for run in runs]
 
 
-def locate(keys: Sequence[str], old: Sequence[str], removed: range) -> range | None:
+def locate(keys: Sequence[str], old: Sequence[str], removed: range, ours: str) -> range | None:
     """The lines of `keys` that stand for old[removed], wherever their line breaks are. The learner may have added lines
-    nearby, so less and less context is required, but the place must be unique."""
+    nearby, so less and less context is required, but it must be unique both there and in `ours`."""
     text, middle = "".join(keys), "".join(old[removed.start:removed.stop])
     offsets = [0, *itertools.accumulate(map(len, keys))]
     starts = {offsets[at]: at for at, key in enumerate(keys) if key}
@@ -126,7 +130,7 @@ def locate(keys: Sequence[str], old: Sequence[str], removed: range) -> range | N
     for head, tail in contexts:
         wanted = "".join([*head, middle, *tail])
         found = [at for at in starts if wanted and text.startswith(wanted, at) and at + len(wanted) in ends]
-        if len(found) != 1:
+        if len(found) != 1 or ours.count(wanted) > 1:
             continue
         start = found[0] + len("".join(head))
         if not middle and start in (ends if head else starts):
@@ -146,8 +150,9 @@ def apply_hunk(lines: list[str], change: Change, hunk: range) -> list[str]:
     scope = scope_of(change.snippet, text)
     forms: list[Form] = [with_comments, code_only] if changes_code else [with_comments]
     for form in forms:
-        span = locate(form(text).split("\n")[scope.start:scope.stop],
-                      form(unmarked(above + removed + below)).split("\n"), range(len(above), len(above + removed)))
+        keys, old = form(text).split("\n")[scope.start:scope.stop], form(unmarked(above + removed + below)).split("\n")
+        ours = flat(text_in_scope(change.snippet, change.earlier[-1]), form)
+        span = locate(keys, old, range(len(above), len(above + removed)), ours)
         if span is None:
             continue
         start, stop = scope.start + span.start, scope.start + span.stop
