@@ -58,7 +58,8 @@ enum status cairn_node_copy_options(struct cairn_node *node,
     node->options = *options;
     thresholds_install(node->env, options->thresholds);
     TRY(cairn_node_set_limits(node, error));
-    if (!options->limits_feature_level) node->options.max_feature_level = FEATURE_LEVEL_MAX;
+    if (options->min_feature_level == 0) node->options.min_feature_level = FEATURE_LEVEL_MIN;
+    if (options->max_feature_level == 0) node->options.max_feature_level = FEATURE_LEVEL_MAX;
     node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
     node->options.data_dir = keep(node, 1, options->data_dir);
     node->options.engine = keep(node, 2, options->engine);

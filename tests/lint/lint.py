@@ -30,10 +30,10 @@ import sample
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
-MANUAL_WORDS_MAX = 45400  # without the generated tables and the pages on earlier releases, which grow with each
+MANUAL_WORDS_MAX = 44800  # without the generated tables and the pages on earlier releases, which grow with each
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
 LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 720,
-              "test_txn_prepare.c": 712, "test_sql_session.c": 740, "test_pg_server.c": 749}
+              "test_txn_prepare.c": 712, "test_pg_server.c": 749}
 # Directories whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
 FOLDER_ORDER = {
     "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
@@ -438,7 +438,7 @@ def check_headers():
 
 def check_sizes():
     generated = re.compile(r"<!-- table: .*?<!-- end -->", re.S)
-    pages = set(glob.glob("final/docs/*.md")) - {"final/docs/feature-levels.md", "final/docs/upgrade-checklists.md"}
+    pages = set(glob.glob("final/docs/*.md")) - {"final/docs/upgrading.md", "final/docs/changelog.md"}
     words = sum(len(generated.sub("", read(page)).split()) for page in pages)
     if words > MANUAL_WORDS_MAX:
         error("final/docs", 1, f"the manual has {words} words; at most {MANUAL_WORDS_MAX}")

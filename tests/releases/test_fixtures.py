@@ -1,16 +1,17 @@
 """What can be shown without an old binary: directories that the releases wrote."""
 import os
+import shutil
 
 from cairntest.check import equal, test, within
-from cairntest.processes import until
+from cairntest.processes import CAIRN, run_program, temporary_directory, until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NEWEST,
                       RELEASE_0_10, RELEASE_0_11, cairn, check_keys, cluster_of, expected, fingerprint,
-                      for_later_releases, levels, run_checks, unpack)
+                      for_later_releases, levels, run_checks, unpack, write_keys)
 from stored_json import check_documents
 
 
 @for_later_releases
-def directories_of_release_n_open_on_every_engine_and_stay_at_its_level(release, level):
+def directories_of_release_n_open_on_every_engine(release, _level):
     for layout, (engine, nodes) in LAYOUTS.items():
         directory = unpack(release, layout)
         if engine == "mem":  # the only one that needs its flag; a start without it leaves this file of RocksDB behind
@@ -20,26 +21,19 @@ def directories_of_release_n_open_on_every_engine_and_stay_at_its_level(release,
             equal(expected(release), run_checks(release, cluster[nodes]), layout)
             check_keys(cluster[nodes])
             check_documents(cluster[nodes], "samples", "p")
-            until(f"{layout}: level {level}", lambda: levels(cluster) == [(NEWEST, level, level)] * nodes)
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [(NEWEST,) * 3] * nodes)
             cairn(cluster, 0, "check")
 
 
 @for_later_releases
-def a_cluster_of_release_n_is_upgraded(release, level):
+def a_cluster_of_release_n_needs_no_upgrade_and_survives_a_crash_with_two_of_its_nodes(release, _level):
     with cluster_of("", directory=unpack(release, "three")) as cluster:
-        until("the nodes know their new addresses", lambda: levels(cluster) == [(NEWEST, level, level)] * 3)
-        if level == NEWEST:
-            within(cairn(cluster, 0, "cluster", "upgrade"), "already")
-            return
-        within(cairn(cluster, 0, "cluster", "upgrade"), f"is at feature level {NEWEST}")
-        equal([(NEWEST,) * 3] * 3, levels(cluster))
+        until("the nodes know their new addresses", lambda: levels(cluster) == [(NEWEST,) * 3] * 3)
+        within(cairn(cluster, 0, "cluster", "upgrade"), "already")
         cluster.kill_all()
-        equal(expected(release, upgraded=True), run_checks(release, cluster.start()[3]))
+        cluster[1].start()
+        equal(expected(release), run_checks(release, cluster[3].start().await_serving()))
         check_keys(cluster[3])
-        cluster[3].stop()
-        cluster.flags.append(f"--max-feature-level={level}")
-        equal(1, cluster[3].start().await_end())
-        within(cluster[3].log_tail(), f"has the format of feature level {NEWEST}")
 
 
 @test
@@ -47,7 +41,6 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
     """Each new function would make the stored calls ambiguous, or match them better."""
     for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11:
         with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
-            cairn(cluster, 0, "cluster", "upgrade")
             with cluster[1].connect(database="diary") as sql:
                 sql.run("CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE RETURN 1000")
                 sql.run("CREATE TABLE copied (LIKE posts INCLUDING ALL)")
@@ -64,11 +57,11 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
 
 
 @for_later_releases
-def a_backup_of_release_n_restores_whole(release, level):
+def a_backup_of_release_n_restores_whole(release, _level):
     with cluster_of("", 1) as cluster:
         cairn(cluster, 0, "restore", f"--from={FIXTURES / release / 'backup'}")
         equal([(NEWEST,) * 3], levels(cluster))
-        equal(expected(release, upgraded=True), run_checks(release, cluster[1]))
+        equal(expected(release), run_checks(release, cluster[1]))
         check_keys(cluster[1])
         cairn(cluster, 0, "check")
 
@@ -83,40 +76,67 @@ def a_rocksdb_store_opens_without_its_identity_file():
 
 
 @test
-def directories_of_level_0_open_on_every_engine_and_stay_at_that_level():
+def directories_of_release_0_2_open_on_every_engine():
     for layout, (engine, nodes) in LAYOUTS.items():
-        if nodes == 1:
-            with cluster_of("", 1, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
-                equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[1]), layout)
-                check_documents(cluster[1], "samples", "p")
-                equal([(NEWEST, "0", "0")], levels(cluster), layout)
+        with cluster_of("", nodes, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
+            equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[nodes]), layout)
+            check_documents(cluster[nodes], "samples", "p")
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [(NEWEST,) * 3] * nodes)
+            cairn(cluster, 0, "check")
 
 
 @test
-def a_cluster_of_level_0_is_upgraded_only_when_every_node_is_ready():
-    with cluster_of("", directory=unpack(LEVEL_0, "three")) as cluster:
-        equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[2]))
-        until("the nodes know their new addresses", lambda: levels(cluster) == [(NEWEST, "0", "0")] * 3)
-        cluster[3].stop()
-        until("a refusal that names the node", lambda: "cairn node remove 3" in cairn(cluster, 1, "cluster", "upgrade"))
-        cluster.flags.append("--max-feature-level=0")
-        cluster[3].start().await_serving()
-        within(cairn(cluster, 1, "cluster", "upgrade"), "nothing was changed", "node 3 supports only feature level 0")
-        cluster[3].stop()
-        cluster.flags.pop()
-        cluster[3].start().await_serving()
-        until("every node can still roll back", lambda: levels(cluster) == [(NEWEST, "0", "0")] * 3)
+def data_of_release_0_2_keeps_ctype_c_and_is_found_under_any_name_also_after_a_restore():
+    def lower_in(cluster, database):
+        with cluster[1].connect(database=database) as sql:
+            return sql.query("SELECT lower('É')").value
 
-        within(cairn(cluster, 1, "cluster", "upgrade", "--dir=mistyped"), "holds no local cluster")
-        within(cairn(cluster, 0, "cluster", "upgrade"), f"is at feature level {NEWEST}")
-        equal([(NEWEST,) * 3] * 3, levels(cluster))
-        within(cairn(cluster, 0, "cluster", "upgrade"), "already")
-        cluster.kill_all()
-        equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster.start()[3]))
-        cluster[3].stop()
-        cluster.flags.append("--max-feature-level=0")
+    backups = temporary_directory()
+    with cluster_of("", 1, directory=unpack(LEVEL_0, "killed")) as source, cluster_of("", 1) as target:
+        with source[1].connect(database="shop") as sql:
+            check_documents(source[1], "samples", "p")
+            rows = sql.query("SELECT count(*) FROM samples").value
+            equal("É", lower_in(source, "shop"))
+            cairn(source, 0, "backup", f"--to={backups}")
+            sql.run("CREATE DATABASE fresh")
+        with source[1].connect(database="other") as sql:
+            equal(rows, sql.query("SELECT count(*) FROM samples").value)
+        equal(["É", "é"], [lower_in(source, database) for database in ("shop", "fresh")])
+        cairn(target, 0, "restore", f"--from={backups}")
+        equal("É", lower_in(target, "cairn"))
+        equal(expected(LEVEL_0), run_checks(LEVEL_0, target[1]))
+
+
+@test
+def the_etcd_api_starts_at_revision_1_beside_the_tables_of_release_0_2():
+    with cluster_of("", 1, directory=unpack(LEVEL_0, "killed")) as cluster:
+        write_keys(cluster)
+        check_keys(cluster[1])
+        equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[1]))
+
+
+@test
+def a_copy_that_release_0_2_wrote_is_refused_once_its_node_has_run_this_release():
+    with cluster_of("", directory=unpack(LEVEL_0, "three")) as cluster:
+        until("the guard is active", lambda: os.path.exists(f"{cluster[3].data}/control"))
+        cluster[2].kill()
+        until("nodes 1 and 3 commit", lambda: cluster.cairn("sql", "-c", "CREATE TABLE IF NOT EXISTS late ()")[0] == 0)
+        cluster[3].kill()
+        shutil.rmtree(cluster[3].data)
+        shutil.move(f"{unpack(LEVEL_0, 'three')}/n3", cluster[3].data)
         equal(1, cluster[3].start().await_end())
-        within(cluster[3].log_tail(), f"has the format of feature level {NEWEST}")
+        within(cluster[3].log_tail(), "is an old copy")
+
+
+@test
+def one_directory_of_an_old_cluster_is_recovered():
+    for release in LEVEL_0, LEVEL_6:
+        old, new = unpack(release, "three"), temporary_directory()
+        code, text = run_program([CAIRN, "recover", f"--output={new}/n1", f"{old}/n1"])
+        equal(0, code, text)
+        with cluster_of("", 1, directory=new) as cluster:
+            equal(expected(release), run_checks(release, cluster[1]))
+            equal([(NEWEST,) * 3], levels(cluster))
 
 
 @test

@@ -24,7 +24,6 @@ from generators.random_switches import SWITCHES
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
 LAST_RELEASE = "eb3406c1"
-OLDEST_RELEASE = "9c0c20d7"  # `make soak` compares with it too, so that small regressions cannot add up unseen
 CONFIRMATIONS = 3
 CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
 
@@ -138,7 +137,7 @@ class Comparison:
 
     def faulty_rules(self):
         """After a run of all default statements, yields the rules that are unused or too broad."""
-        compared_elsewhere = {LAST_RELEASE, OLDEST_RELEASE, *SWITCHES} - set(self.counts)
+        compared_elsewhere = {LAST_RELEASE, *SWITCHES} - set(self.counts)
         for rule in self.rules:
             uses = self.uses[rule.line]
             if not uses and rule.baseline not in compared_elsewhere:

@@ -16,7 +16,6 @@ import collections
 import concurrent.futures
 import itertools
 import random
-import sys
 import time
 
 from answers import ask, contrast, describe
@@ -26,8 +25,7 @@ from seeded import EMPTY, main, shorten
 
 CONTENTS = "SELECT * FROM parent; SELECT * FROM child"
 RETRY = ("40001", "40P01")
-FIRST_TRIGGER_SEED = 100001  # from here on, odd seeds have triggers, which need the highest feature level
-AT_LOWER_LEVEL = any(argument.startswith("--level") for argument in sys.argv)
+FIRST_TRIGGER_SEED = 100001  # from here on, odd seeds have triggers
 
 
 def schema(pick):
@@ -104,7 +102,7 @@ def generate(seed):
         scripts.append(script + [rng.choice(["COMMIT"] * 7 + ["ROLLBACK"])])
     turns = [session for session in (0, 1) for _ in scripts[session]]
     rng.shuffle(turns)
-    has_triggers = seed >= FIRST_TRIGGER_SEED and seed % 2 and not AT_LOWER_LEVEL
+    has_triggers = seed >= FIRST_TRIGGER_SEED and seed % 2
     tables = schema(rng.choice) + (triggers(rng.choice) if has_triggers else "")
     return tables, [(number, session, scripts[session].pop(0)) for number, session in enumerate(turns)]
 

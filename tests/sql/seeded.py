@@ -75,13 +75,11 @@ def main(campaign_class, sample, nodes=1, ctype="C"):
     parser.add_argument("--minutes", type=float, help="stop after this time, even if seeds are left")
     parser.add_argument("--differences", type=int, default=5, help="stop after so many (default: 5)")
     parser.add_argument("--nodes", type=int, default=nodes, help=f"the size of Cairn's cluster (default: {nodes})")
-    parser.add_argument("--level", type=int, help="Cairn's feature level (default: the highest)")
     parser.add_argument("--record", action="store_true", help="compare the sample, and write its digests")
     options = parser.parse_args()
     path = sys.argv[0].removesuffix(".py") + ".digests"
     live = not sample or options.record or options.seed is not None or options.seeds is not None
-    flags = [] if options.level is None else [f"--max-feature-level={options.level}"]
-    with Cluster(nodes=options.nodes, flags=flags) as cluster, \
+    with Cluster(nodes=options.nodes) as cluster, \
             Postgres("deadlock_timeout=20ms", "jit=off", ctype=ctype) if live else contextlib.nullcontext() as postgres:
         campaign = campaign_class([node.port for node in cluster.nodes], live and postgres.port, collections.Counter())
         if not live:

@@ -50,8 +50,7 @@ def each_kind_of_difference_fails_unless_it_is_accepted():
 @test
 def unused_and_broad_rules_are_reported():
     last = compare.LAST_RELEASE
-    lines = [f"{last} answer unused", f"{last} answer often", "retired answer once", f"{last} answer once",
-             f"{compare.OLDEST_RELEASE} answer unused"]
+    lines = [f"{last} answer unused", f"{last} answer often", "retired answer once", f"{last} answer once"]
     rules = accepted.parse("\n".join(["> why", *lines]))
     comparison = compare.Comparison([None], rules, compare.argument_parser().parse_args([]))
     for title in ["once"] + ["often"] * 11:

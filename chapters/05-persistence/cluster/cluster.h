@@ -41,6 +41,7 @@ struct cluster_options {
     /* host:port of all nodes of the cluster, with or without this one. May be empty. */
     const char *const *join;
     size_t join_count;
+    uint32_t min_feature_level; /* nodes that support less are refused */
     /* The membership is known and durable; called once, in a later step than cluster_start. */
     void (*on_ready)(void *arg, const struct node_state *state);
     void *arg;

@@ -26,6 +26,16 @@ enum status feature_check_node(uint32_t active_level, uint32_t supported_level,
                      active_level, supported_level);
 }
 
+enum status feature_check_peer(uint32_t lowest_level, uint32_t supported_level, const char *address,
+                               struct error *error) {
+    if (supported_level >= lowest_level) return STATUS_OK;
+    return error_set(error, STATUS_UNSUPPORTED,
+                     "the node at %s acts as release 0.8 or older (feature level %" PRIu32
+                     "): stop all nodes, then start them all with this release; or first do a "
+                     "rolling upgrade to 0.11. See final/docs/upgrading.md",
+                     address, supported_level);
+}
+
 enum status feature_check_format(uint32_t format_level, uint32_t supported_level,
                                  struct error *error) {
     if (supported_level >= format_level) return STATUS_OK;

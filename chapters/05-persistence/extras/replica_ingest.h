@@ -33,8 +33,7 @@ struct apply_ingestion {
     struct error error;
 };
 
-/* Turns ingestion on, which takes effect from feature level 6. No worker may be running when the
- * set is freed. */
+/* Turns ingestion on. No worker may be running when the set is freed. */
 void replica_ingest_enable(struct replica_set *set);
 
 /* `rest` is the unwritten part of the turn's batch. BUSY: a worker is ingesting its beginning, and

@@ -1,7 +1,7 @@
 /* replica_links.h - tells a slow link and a cut link from a dead node.
  *
  * Raft sees only silence in all three cases. The heartbeats between nodes (replica_sleep.h) carry
- * what tells them apart, from feature level 3, so this needs no messages of its own.
+ * what tells them apart, so this needs no messages of its own.
  *
  * Slow: a node's heartbeat is overdue, but the bytes of a large frame still arrive from it. The
  * receiver postpones its elections and ignores the pre-votes of others. It says so in its own

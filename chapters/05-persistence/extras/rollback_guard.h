@@ -18,8 +18,8 @@
  *     nor a delayed message is evidence.
  *  3. A node that stops for this reason fences its directory (directory_fence.h).
  *
- * Marks are saved in the background, so a peer that crashes may forget the latest ones. Below
- * feature level 1 the guard stores and sends nothing. On the loop; nothing suspends. */
+ * Marks are saved in the background, so a peer that crashes may forget the latest ones. On the
+ * loop; nothing suspends. */
 #ifndef CAIRN_ROLLBACK_GUARD_H
 #define CAIRN_ROLLBACK_GUARD_H
 

@@ -26,13 +26,13 @@ struct rollback_guard {
     const char *data_dir;
     struct peers *peers; /* NULL until attached */
 
-    struct log_history history; /* empty below feature level 1 */
+    struct log_history history; /* empty until there is a control file */
     struct log_history first;   /* the history while the control file is being created */
     struct guarded_peer *known[GUARD_PEERS_MAX];
     size_t known_count;
     uint64_t replaced_cluster_id;
 
-    struct control_file *control; /* NULL below feature level 1 */
+    struct control_file *control; /* NULL until the file is durable */
     uint64_t saved_position;
     struct env_timer save_timer; /* runs while there are unsaved changes */
     uint64_t retry_ns;           /* after a failed write, no other is tried before this time */

@@ -15,7 +15,7 @@ static const void *guard_unpack(struct rollback_guard *guard,
     return rpc_unpack(type, bytes, &guard->arena);
 }
 
-/* All zero below feature level 1. */
+/* All zero until there is a control file. */
 static Cairn__LogMark own_mark(const struct rollback_guard *guard) {
     const Cairn__LogMark *start = log_history_current(&guard->history);
     Cairn__LogMark mark = CAIRN__LOG_MARK__INIT;

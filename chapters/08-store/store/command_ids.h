@@ -71,10 +71,10 @@ enum {
     X(MVCC_DEMO, NAIVE_EXPIRE, 0xa01) /* only in the prompt of 10-mvcc */                          \
     X(ETCD, ETCD_COMMAND_READ, 0x1600)                                                             \
     X(ETCD, ETCD_COMMAND_ENQUEUE, 0x1601)                                                          \
-    X(ETCD, ETCD_COMMAND_BATCH, 0x1602)  /* issued by the leader itself */                         \
-    X(OPERATIONS, CLOSE_DEMAND, 0x1720)  /* feature level 1 */                                     \
-    X(OPERATIONS, CLOSE_READ, 0x1721)    /* feature level 1 */                                     \
-    X(OPERATIONS, CLOSE_PUBLISH, 0x1722) /* feature level 1 */
+    X(ETCD, ETCD_COMMAND_BATCH, 0x1602) /* issued by the leader itself */                          \
+    X(OPERATIONS, CLOSE_DEMAND, 0x1720)                                                            \
+    X(OPERATIONS, CLOSE_READ, 0x1721)                                                              \
+    X(OPERATIONS, CLOSE_PUBLISH, 0x1722)
 
 #define COMMAND_ID(range, name, id) name = (id),
 enum { COMMAND_IDS(COMMAND_ID) };

@@ -11,8 +11,6 @@
  *  3. No id is spent on a node that the others could not reach: the data directory that asks must
  *     answer at the address that it gives. This catches a wrong address, but proves no right to
  *     join.
- *  4. A gateway is admitted only at feature level 2. An older release would overlook its role, and
- *     register it as a storage node.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_NODE_JOIN_H

@@ -16,7 +16,7 @@
  *                                                 node; INVALID: invariant 3, 8 or 11
  *   NODE_SET_LEVEL     NodeSetLevel -> nothing    raises the active feature level, which is
  *                                                 stored beside the rows. INVALID: invariant 9
- *   NODE_SET_SETTING   SettingChange -> nothing   see cluster_settings.h. Needs feature level 1
+ *   NODE_SET_SETTING   SettingChange -> nothing   see cluster_settings.h
  *
  * Invariants (4 to 7 are in range_merge.h)
  *  1. An id is given once, to one data directory. No row is ever deleted.

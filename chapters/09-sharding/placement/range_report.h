@@ -13,7 +13,7 @@ enum { RANGE_REPORTS_PER_PAGE = 256, RANGE_REPORT_KEY_BYTES = 256 * 1024 };
 Cairn__RangeReports *range_reports_make(const struct range_service *service,
                                         const Cairn__RangeList *wish, struct arena *arena);
 
-/* The lag of a follower whose log the leader has not matched yet. Feature level 4. */
+/* The lag of a follower whose log the leader has not matched yet. */
 #define RANGE_LAG_UNKNOWN UINT64_MAX
 
 #endif

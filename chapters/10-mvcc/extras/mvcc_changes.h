@@ -1,6 +1,6 @@
 /* mvcc_changes.h - the versions of a span between two timestamps, for backups and change feeds.
  *
- *   MVCC_CHANGES   KvChanges -> KvChangesReply   (feature level 1: the sender checks the gate)
+ *   MVCC_CHANGES   KvChanges -> KvChangesReply
  *
  * The command is a snapshot read at `upto`. So it waits for every write that may still commit at or
  * below `upto`, prepared transactions included, and all later writes draw larger tickets.

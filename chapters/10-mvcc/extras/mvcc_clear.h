@@ -1,6 +1,6 @@
 /* mvcc_clear.h - removes every version of a span with one range deletion, for dropped tables.
  *
- *   MVCC_CLEAR   KvClear -> KvClearReply   (feature level 1: the sender checks the gate)
+ *   MVCC_CLEAR   KvClear -> KvClearReply
  *
  * It leaves no tombstones, so it changes the past and MVCC_CHANGES does not report it. The sender
  * promises that nobody writes the span again, and that no reader at or above `unused_since` needs

@@ -10,7 +10,7 @@
  *  1. The boundaries are not empty, ascend strictly and come in pairs. A gap includes its start.
  *  2. A key in a gap is not returned, and does not enter a read set.
  *
- * A node of feature level 0 would ignore the gaps. Pure. */
+ * Pure. */
 #ifndef CAIRN_MVCC_GAPS_H
 #define CAIRN_MVCC_GAPS_H
 

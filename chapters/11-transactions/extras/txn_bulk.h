@@ -6,7 +6,7 @@
 
 /* At commit, writes whose keys share their first `prefix_bytes` form one sorted batch in each range
  * (leader_batch.h). That is much cheaper, but other transactions may have to wait for keys that lie
- * between those written. The caller checks that feature level 1 is active. Never suspends. */
+ * between those written. Never suspends. */
 void txn_use_batches(struct txn *txn, uint32_t prefix_bytes);
 
 /* The commit validates [start, end), or one key, as if the transaction had read it at its read

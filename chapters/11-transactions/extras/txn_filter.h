@@ -8,7 +8,7 @@
  *  1. Every page that the scan has read is in the filter's spans, or else in the read set.
  *  2. Like the read set, a filter survives a rollback to a savepoint.
  *
- * Leaders understand filters from feature level 7 on (leader_filter.h). */
+ * The leader's part is in leader_filter.h. */
 #ifndef CAIRN_TXN_FILTER_H
 #define CAIRN_TXN_FILTER_H
 

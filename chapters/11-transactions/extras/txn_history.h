@@ -15,8 +15,8 @@ struct txn *txn_begin_at(struct txn_manager *manager, const struct request *requ
 bool txn_is_historical(const struct txn *txn);
 
 /* A cursor over the versions of a span in (after, the transaction's timestamp]: by key, then oldest
- * first, tombstones included. It needs feature level 1. The caller sets the first six fields,
- * zeroes `done` and frees `start`. */
+ * first, tombstones included. The caller sets the first six fields, zeroes `done` and frees
+ * `start`. */
 struct txn_changes {
     struct buf start;           /* advances with each page */
     hlc_timestamp resume_after; /* likewise: versions of `start` up to this one are skipped */

@@ -4,7 +4,7 @@
  * validates its reads even after it has released their locks. At the weaker levels a row is
  * validated because it is locked, and releasing the lock ends that.
  *
- * Leaders understand these requests from feature level 1 on. Until txn_enable_lock_modes is called,
+ * Until txn_enable_lock_modes is called,
  * the flags below are ignored and nothing is released early. Statuses are as in txn.h. */
 #ifndef CAIRN_TXN_LOCKS_H
 #define CAIRN_TXN_LOCKS_H

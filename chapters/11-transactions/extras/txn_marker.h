@@ -9,8 +9,8 @@
 
 #include "txn.h"
 
-/* Buffers a marker under a prefix that is used for nothing else. The caller checks that feature
- * level 2 is active. Never suspends. TOO_LARGE: the write buffer is full. */
+/* Buffers a marker under a prefix that is used for nothing else. Never suspends. TOO_LARGE: the
+ * write buffer is full. */
 enum status txn_put_marker(struct txn *txn, struct slice prefix, struct error *error) MUST_CHECK;
 
 /* Has the running statement locked a version, or met a deletion, that is newer than its snapshot?

@@ -5,7 +5,7 @@
  * a deletion or an empty value under TXN_RESERVE_PREFIX, where SQL notes the storage that it has
  * dropped. Its writes under TXN_CATALOG_PREFIX then have a larger allowance; rows never do.
  *
- * Only the range's leader decides this (leader_makes_room), so it needs no feature level. */
+ * Only the range's leader decides this (leader_makes_room). */
 #ifndef CAIRN_TXN_RESERVE_INTERNAL_H
 #define CAIRN_TXN_RESERVE_INTERNAL_H
 

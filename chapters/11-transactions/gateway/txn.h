@@ -197,8 +197,7 @@ struct txn_scan {
      * and the following pages hold the rows that are left. */
     struct slice program;
     bool to_end; /* all results will be read, so all leaders may work on them at once */
-    /* The start and end of each span to skip, in ascending order (mvcc_gaps.h); copied. Without a
-     * program, the caller checks that feature level 1 is active. */
+    /* The start and end of each span to skip, in ascending order (mvcc_gaps.h); copied. */
     const struct slice *gaps;
     size_t gap_count; /* half the length of `gaps` */
     /* Called whenever a range has run the program on a page, even without a result; or NULL. It may

@@ -13,7 +13,7 @@
 enum { LARGE_BYTES = TXN_MAX_BUFFERED_BYTES + TXN_MAX_BUFFERED_BYTES / 4 };
 enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
 
-/* Gateways of feature level 4 recognize the refusal by this text, so it must not change. */
+/* Gateways recognize the refusal by this text, so it must not change. */
 #define LEADER_BUDGET_FULL "a leader has no memory left for large transactions"
 
 /* NULL if no budget applies to the part. */

@@ -23,7 +23,8 @@ struct sql_aggregate {
     /* The result; may allocate in `arena`. out->type is set. `clock` may be NULL. */
     enum status (*finish)(const void *state, const struct sql_clock *clock, struct arena *arena,
                           struct sql_datum *out, struct sql_error *error);
-    uint8_t level; /* the feature level that it needs */
+    /* An argument of unknown type matches none of its array or interval parameters. */
+    bool needs_known_types;
 };
 
 /* 42883 and 42725 as for functions. arg_types (arg_count entries) receives what to cast the

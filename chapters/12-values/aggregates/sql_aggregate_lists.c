@@ -205,11 +205,11 @@ AGGREGATE_FINISH(mode) {
 
 /* ---- the table ------------------------------------------------------------------------------ */
 
-#define PERCENTILE(function, to, fraction, value, needs)                                           \
+#define PERCENTILE(function, to, fraction, value, typed)                                           \
     {                                                                                              \
         .name = #function, .result = (to), .arg_count = 2, .args = {(fraction), (value)},          \
         .within_group = true, .state_size_bytes = sizeof(struct list_state),                       \
-        .update = keep_fraction_and_values, .finish = (function), .level = (needs)                 \
+        .update = keep_fraction_and_values, .finish = (function), .needs_known_types = (typed)     \
     }
 #define FRACTIONS SQL_ARRAY(SQL_FLOAT8)
 #define LIST(spelled, to, update, finish, ...)                                                     \
@@ -222,12 +222,12 @@ static const struct sql_aggregate aggregates[] = {
     LIST("JSON_AGG", SQL_JSON, keep_rows, make_json_rows, SQL_JSON), /* of whole rows */
     LIST("jsonb_agg", SQL_JSONB, keep_rows, make_json_array, SQL_ANYELEMENT),
     LIST("json_object_agg", SQL_JSON, keep_pairs, make_json_object, SQL_ANY, SQL_ANY),
-    PERCENTILE(percentile_cont, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, 0),
-    PERCENTILE(percentile_cont, SQL_INTERVAL, SQL_FLOAT8, SQL_INTERVAL, 5),
-    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_FLOAT8), FRACTIONS, SQL_FLOAT8, 5),
-    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_INTERVAL), FRACTIONS, SQL_INTERVAL, 5),
-    PERCENTILE(percentile_disc, SQL_ANYELEMENT, SQL_FLOAT8, SQL_ANYELEMENT, 0),
-    PERCENTILE(percentile_disc, SQL_ANYARRAY, FRACTIONS, SQL_ANYNONARRAY, 5),
+    PERCENTILE(percentile_cont, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, false),
+    PERCENTILE(percentile_cont, SQL_INTERVAL, SQL_FLOAT8, SQL_INTERVAL, true),
+    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_FLOAT8), FRACTIONS, SQL_FLOAT8, true),
+    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_INTERVAL), FRACTIONS, SQL_INTERVAL, true),
+    PERCENTILE(percentile_disc, SQL_ANYELEMENT, SQL_FLOAT8, SQL_ANYELEMENT, false),
+    PERCENTILE(percentile_disc, SQL_ANYARRAY, FRACTIONS, SQL_ANYNONARRAY, true),
     {"mode",
      1,
      {SQL_ANYELEMENT},

@@ -45,8 +45,8 @@ const struct sql_aggregate *sql_find_aggregate(struct slice name, const uint32_t
     return NULL;
 }
 
-/* The later forms of an aggregate take arrays and intervals. An argument of unknown type must not
- * match those, or calls that a release has accepted would become ambiguous. */
+/* An argument of unknown type must not match the forms of a percentile for arrays and intervals, or
+ * its calls, which views may store, would be ambiguous. */
 static bool fits_known_types(const struct sql_aggregate *aggregate, const enum sql_type *args,
                              uint32_t arg_count) {
     for (uint32_t i = 0; i < arg_count && i < aggregate->arg_count; i++) {
@@ -66,12 +66,12 @@ static size_t list_forms(struct slice name, const enum sql_type *args, uint32_t 
         for (size_t i = 0; i < tables[t]->count; i++) {
             const struct sql_aggregate *aggregate = &tables[t]->aggregates[i];
             if (!is_named(aggregate, name)) continue;
-            if (aggregate->level > 0 && !fits_known_types(aggregate, args, arg_count)) continue;
+            if (aggregate->needs_known_types && !fits_known_types(aggregate, args, arg_count))
+                continue;
             if (!EXPECTED(count < SQL_AGGREGATE_FORMS_MAX)) break;
             functions[count] = (struct sql_function){.name = aggregate->name,
                                                      .result = aggregate->result,
-                                                     .arg_count = aggregate->arg_count,
-                                                     .level = aggregate->level};
+                                                     .arg_count = aggregate->arg_count};
             memcpy(functions[count].args, aggregate->args, sizeof aggregate->args);
             shown[count++] = aggregate;
         }

@@ -69,7 +69,6 @@ struct sql_date_pattern {
     enum sql_date_field field;
     uint8_t width; /* in characters, unless FM precedes it */
     enum sql_date_convention convention;
-    uint8_t level; /* the feature level that to_date needs for it */
 };
 
 /* A pattern with its modifiers, or a literal character. */

@@ -12,7 +12,7 @@ struct parser {
     struct arena *arena;
     struct slice rest;
     uint32_t node_count, depth, filter_depth;
-    bool unicode, has_regex;
+    bool unicode;
     struct sql_error *error;
 };
 
@@ -299,7 +299,6 @@ static enum status parse_match(struct parser *parser, struct json_path_node **ou
     node->name = slice_of_string(flags);
     node->left = *out;
     *out = node;
-    parser->has_regex = true;
     return (parser->unicode ? sql_regex_compile_unicode : sql_regex_compile)(
         parser->arena, node->literal->text, regex_options(parser->arena, flags), &node->regex,
         parser->error);
@@ -347,7 +346,6 @@ enum status json_path_parse_in_locale(struct arena *arena, struct slice text, bo
     out->strict = take_keyword(&parser, "strict");
     if (!out->strict) (void)take_keyword(&parser, "lax");
     TRY(parse_binary(&parser, JSON_PATH_OR, &out->top));
-    out->has_regex = parser.has_regex;
     return peek(&parser) == 0 ? STATUS_OK : unexpected(&parser);
 }
 

@@ -47,7 +47,7 @@ struct json_path_node {
 };
 
 struct json_path {
-    bool strict, has_regex;
+    bool strict;
     struct json_path_node *top;
 };
 

@@ -6,13 +6,12 @@
 #include "numeric.h"
 
 /* A type, and the one of its arrays. */
-#define TYPE(type, storage, format, comparison, extremes, level, name, shown, oid, array_oid,      \
-             length, category, preferred, class)                                                   \
-    [type] = {name, shown, oid, length, category, preferred, SQL_STORE_##storage, class, level},   \
-    [SQL_ARRAY(type)] = {"_" name, shown "[]",      array_oid, -1,   'A',                          \
-                         false,    SQL_STORE_BYTES, 0,         level},
+#define TYPE(type, storage, format, comparison, extremes, name, shown, oid, array_oid, length,     \
+             category, preferred, class)                                                           \
+    [type] = {name, shown, oid, length, category, preferred, SQL_STORE_##storage, class},          \
+    [SQL_ARRAY(type)] = {"_" name, shown "[]", array_oid, -1, 'A', false, SQL_STORE_BYTES, 0},
 #define PSEUDO(type, name, shown, oid, class)                                                      \
-    [type] = {name, shown, oid, 4, 'P', false, SQL_STORE_BYTES, class, 0}
+    [type] = {name, shown, oid, 4, 'P', false, SQL_STORE_BYTES, class}
 
 static const struct sql_type_info types[] = {
     PSEUDO(SQL_ANY, "any", "\"any\"", 2276, 0),
@@ -43,8 +42,8 @@ uint32_t sql_type_oid(enum sql_type type) {
 
 const struct sql_type_info *sql_type_info(enum sql_type type) {
     static const struct sql_type_info enums[] = {
-        {"_enum", "enum[]", 0, -1, 'A', false, SQL_STORE_BYTES, 0, 0},
-        {"enum", "enum", 0, 4, 'E', false, SQL_STORE_BYTES, 0, 0}};
+        {"_enum", "enum[]", 0, -1, 'A', false, SQL_STORE_BYTES, 0},
+        {"enum", "enum", 0, 4, 'E', false, SQL_STORE_BYTES, 0}};
     if (type > SQL_USER_TYPES) return &enums[sql_type_is_enum(type)];
     if (!EXPECTED((size_t)type < ARRAY_LEN(types))) return &types[SQL_UNKNOWN];
     return &types[type];

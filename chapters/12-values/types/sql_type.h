@@ -74,7 +74,6 @@ struct sql_type_info {
     bool preferred; /* within its category */
     enum sql_storage storage;
     uint32_t operator_class; /* the OID of its default btree class, or 0 */
-    uint8_t level;           /* the feature level that it needs */
 };
 
 /* Valid for every type and pseudo type. Never NULL. All enum types share one row, with OID 0. */

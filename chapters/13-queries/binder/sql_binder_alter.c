@@ -196,7 +196,7 @@ static enum status set_type(struct alter *alter) {
     if (status != STATUS_INVALID ||
         strcmp(binder->error->sqlstate, SQLSTATE_DATATYPE_MISMATCH) != 0)
         return status;
-    /* Unlike PostgreSQL, we read a literal without a cast as the new type: release 0.3 did. */
+    /* Unlike PostgreSQL, we read a literal without a cast as the new type. */
     column->default_text = written;
     sql_error_clear(binder->error);
     status = bind_default(binder, column, &ignored);

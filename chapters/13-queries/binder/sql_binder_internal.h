@@ -220,7 +220,7 @@ enum status bind_resolve_call(struct binder *binder, const struct ast_expr *call
                               struct sql_expr *const *args, bool prefers_built_ins,
                               struct call_choice *out) MUST_CHECK;
 bool bind_has_user_schema(const struct ast_expr *call);
-/* Below feature level 6, these are built-in in every schema. */
+/* Built-in functions that calls may qualify with any schema. */
 #define UUID_FUNCTIONS " gen_random_uuid uuid_generate_v4 "
 /* sql_binder_pin.c: is the text that is being bound from a descriptor? */
 bool bind_is_pinned(const struct binder *binder);
@@ -461,8 +461,9 @@ enum status bind_over_row(struct binder *binder, const struct sql_table *table,
 /* The text of such an expression, to be read the same in every session (sql_expansion.h). */
 enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
                            struct slice written, const char **out) MUST_CHECK;
-/* For a node with a syntax_level: 0A000 if it cannot be used here. */
-enum status bind_check_syntax(struct binder *binder, const struct ast_expr *expr) MUST_CHECK;
+/* For a column that is written (old).a: 0A000 if it cannot be used here. */
+enum status bind_check_parenthesized_field(struct binder *binder,
+                                           const struct ast_expr *expr) MUST_CHECK;
 
 #define BIND_APPEND(binder, items, count, item)                                                    \
     (ARENA_GROW((binder)->arena, (items), (count)), (items)[(count)++] = (item))

@@ -256,7 +256,7 @@ struct ast_script {
     const char **notices; /* for the client: names that were cut */
     size_t notice_count;
     struct ast_names databases; /* the first parts of three-part names, for the caller to check */
-    bool has_unicode_string;    /* U&'...', which older releases cannot read in a stored text */
+    bool has_unicode_string;    /* U&'...' */
 };
 
 #endif

@@ -9,7 +9,7 @@
 #include "sql_expr.h"
 #include "sql_statistics.h"
 
-/* Makes an empty sample keep examples. Storing them requires feature level 4. */
+/* Makes an empty sample keep examples. */
 void sql_examples_enable(struct sql_sample *sample);
 /* Called when a row takes position `place` in the sample. */
 void sql_examples_keep(struct sql_sample *sample, uint64_t place, const struct sql_batch *rows,

@@ -15,8 +15,8 @@ enum status sql_index_fill(struct sql_context *context, const struct sql_table *
 
 /* The first attempt of sql_index_fill: sorts and writes all entries of indexes[index] of the load's
  * table. The load must have just begun. Returns OK with *done false, and writes nothing, if memory
- * or temporary space is short or feature level 1 is not enabled. Fails with 23505 for a duplicate
- * key, 40001 for a conflict, and 54000 if a size limit is exceeded. Suspends. */
+ * or temporary space is short. Fails with 23505 for a duplicate key, 40001 for a conflict, and
+ * 54000 if a size limit is exceeded. Suspends. */
 enum status sql_sorted_load(struct sql_load *load, uint32_t index, struct budget *memory,
                             bool *done, struct sql_error *error) MUST_CHECK;
 

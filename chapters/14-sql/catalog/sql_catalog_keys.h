@@ -23,7 +23,7 @@ enum restore_phase {
     X(KEY_STATISTICS, 5, RESTORE_CATALOG)    /* id: its copy with newer statistics */              \
     X(KEY_PLACEMENT, 6, RESTORE_CATALOG)     /* id: sql_placement.h */                             \
     X(KEY_DEPENDENTS, 7, RESTORE_CATALOG)    /* id | n: a marker for a new dependent object */     \
-    X(KEY_LAST_STORAGE, 8, RESTORE_CATALOG)  /* the last storage ID; feature level 5 */            \
+    X(KEY_LAST_STORAGE, 8, RESTORE_CATALOG)  /* the last storage ID */                             \
     X(KEY_JOB, 10, RESTORE_FINISH)           /* id: sql_job.h */                                   \
     X(KEY_ADVISORY, 11, RESTORE_NEVER)       /* class | key: an advisory or table lock */          \
     X(KEY_SCOPED_NAME, 20, RESTORE_CATALOG)  /* database | schema | name: unless database 0 */     \

@@ -2,8 +2,8 @@
  *
  * A transaction counts its changes in its context. The commit adds them to the node's counts, from
  * which the analyzer decides which tables are due (sql_analyzer.h). Without an analyzer nothing is
- * counted. From feature level 5 the node's counts survive a restart, in a hint file (hint_file.h).
- * Nothing here suspends. */
+ * counted. The node's counts survive a restart, in a hint file (hint_file.h). Nothing here
+ * suspends. */
 #ifndef CAIRN_SQL_CHANGES_H
 #define CAIRN_SQL_CHANGES_H
 

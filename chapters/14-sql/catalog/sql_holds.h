@@ -11,7 +11,7 @@
  *
  * In either case a reader fails with CONFLICT; it never sees incomplete data.
  *
- * Writing a hold needs feature level 1, which the caller checks. Functions that take a transaction
+ * Functions that take a transaction
  * follow the conventions of txn.h. (CockroachDB calls holds protected timestamps.) */
 #ifndef CAIRN_SQL_HOLDS_H
 #define CAIRN_SQL_HOLDS_H

@@ -8,7 +8,7 @@
 #include "sql_task.h"
 #include "txn_rows.h"
 
-enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards; feature level 3 */
+enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards */
 #define READ_LIMIT_NS (5 * NS_PER_S)
 
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,

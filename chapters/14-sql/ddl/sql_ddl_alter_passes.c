@@ -5,7 +5,7 @@
  * a column or a key that is listed after it.
  *
  * PostgreSQL refuses an action of the first two passes on what the statement itself has added.
- * Release 0.3 accepted that, so such an action begins a new round of passes. */
+ * Cairn accepts it: such an action begins a new round of passes. */
 #include "sql_binder.h"
 #include "sql_ddl_alter.h"
 

@@ -81,7 +81,7 @@ enum status ddl_drop_quietly(struct ddl *ddl, struct sql_catalog_ids ids) MUST_C
 
 enum status ddl_take_options(struct ddl *ddl, struct sql_table *table,
                              struct ast_table_options options) MUST_CHECK;
-/* The table must have its schema. 42P16 if it is temporary, 0A000 below feature level 2. */
+/* The table must have its schema. 42P16 if it is temporary. */
 enum status ddl_set_unlogged(struct ddl *ddl, struct sql_table *table, bool unlogged) MUST_CHECK;
 /* The new table must have its id. 42P16 unless it is temporary or the clause was not written. */
 enum status ddl_set_on_commit(struct ddl *ddl, const struct sql_table *table,

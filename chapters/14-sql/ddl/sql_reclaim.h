@@ -8,7 +8,7 @@
  *     older snapshots may still read the storage. No snapshot reads an abandoned load.
  *  3. Each range removes its part with one range deletion (mvcc_clear.h). Then the note is deleted.
  *
- * Any node may repeat any step. Below feature level 1, the keys are deleted 1,000 at a time.
+ * Any node may repeat any step.
  *
  * On a coroutine. */
 #ifndef CAIRN_SQL_RECLAIM_H

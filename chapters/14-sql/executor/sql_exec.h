@@ -61,9 +61,7 @@ struct sql_row_source {
                                 struct slice program, void **cursor, struct sql_error *error);
     /* After TOO_LARGE from scan_next: the cursor goes on with the results of another program. */
     void (*results_resume)(void *cursor, struct slice program);
-    bool broadcasts; /* every node can run a program with joins */
-    bool defers;     /* and one with deferred values */
-    bool may_pause;  /* the client may stop fetching after any row */
+    bool may_pause; /* the client may stop fetching after any row */
     /* The next rows that the client sends, their values in the arena; none at the end. */
     enum status (*receive)(void *context, struct arena *arena, struct sql_batch *batch,
                            struct sql_error *error);

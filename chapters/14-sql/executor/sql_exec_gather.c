@@ -76,8 +76,7 @@ static enum status add_broadcasts(struct sql_node *node, bool *is_complete,
     for (struct sql_node *join = node->left; join; join = join->left) {
         if (!join->right) continue;
         const struct sql_plan_broadcast *rows = NULL;
-        if (node->exec->source->broadcasts)
-            TRY(sql_exec_broadcast_collect(join->right, &room, &rows, error));
+        TRY(sql_exec_broadcast_collect(join->right, &room, &rows, error));
         enum sql_join_kind kind = join->plan->join.kind;
         if (!rows || (rows->count == 0 && (kind == SQL_JOIN_INNER || kind == SQL_JOIN_SEMI)))
             return STATUS_OK;
@@ -92,7 +91,6 @@ static enum status make_program(struct sql_node *node, bool *is_complete, struct
     struct gather_state *state = node->state;
     struct sql_error ignored = {0};
     *is_complete = false;
-    if (!node->exec->source->defers) state->deferral.cost_max = INFINITY;
     buf_clear(&state->program);
     enum status status = sql_program_pack_lazily(node->plan->left, &node->context, &state->deferral,
                                                  &state->program, &ignored);

@@ -1,6 +1,4 @@
-/* sql_system_domains.c - the rows of information_schema.domains.
- *
- * It is not a view, because a view cannot hide columns below a feature level. */
+/* sql_system_domains.c - the rows of information_schema.domains. */
 #include "sql_system_internal.h"
 
 /* The standard's description of a type and its modifier. */

@@ -28,8 +28,8 @@ struct system_table {
     uint32_t oid; /* PostgreSQL's where it is fixed */
     const char *name;
     /* "oid oid, amname name, amhandler regproc=0, amtype char": names and types; a name without a
-     * type has that of the one before. After `=` stands what all rows have there. A name after `+`
-     * is visible from feature level 5. Or the query of a view. */
+     * type has that of the one before. After `=` stands what all rows have there. Or the query of a
+     * view. */
     const char *columns;
     void (*list)(struct system_rows *rows); /* NULL: there are never any */
 };

@@ -42,7 +42,7 @@
     "CASE " letter " WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' " \
     "WHEN 'd' THEN 'SET DEFAULT' WHEN 'r' THEN 'RESTRICT' ELSE 'NO ACTION' END::varchar"
 
-/* Each serves two views. The older one must work at feature levels that refuse the other. */
+/* Each serves two views. */
 #define TABLE_STATISTICS \
     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, " \
     "i AS seq_tup_read, " \

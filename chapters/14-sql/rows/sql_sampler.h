@@ -3,9 +3,7 @@
  * This is reservoir sampling (sql_statistics.h) with a hash of the key as the random number. Row
  * number n takes the place hash * n, and is kept if the sample has such a place. A range does not
  * know n, because pages are read ahead. But it is told a lower bound, and so can drop nearly all
- * the rows that the gateway would. The sample does not depend on where pages or ranges end.
- *
- * The caller checks that feature level 5 is active. */
+ * the rows that the gateway would. The sample does not depend on where pages or ranges end. */
 #ifndef CAIRN_SQL_SAMPLER_H
 #define CAIRN_SQL_SAMPLER_H
 

@@ -3,7 +3,7 @@
  *   METHOD_SESSION_LIST     SessionListRequest   -> SessionList
  *   METHOD_SESSION_SIGNAL   SessionSignalRequest -> nothing; NOT_FOUND: no such session
  *
- * Nothing is stored: nodes are asked directly. Other nodes are asked only at feature level 1. */
+ * Nothing is stored: nodes are asked directly. */
 #ifndef CAIRN_SQL_ACTIVITY_SERVICE_H
 #define CAIRN_SQL_ACTIVITY_SERVICE_H
 
@@ -25,8 +25,7 @@ void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struc
 enum status sql_activity_list(struct sql_context *context, bool locks, bool warns,
                               struct arena *arena, Cairn__SessionList *out,
                               struct sql_error *error) MUST_CHECK;
-/* The same for the statistics of statements, which each node first clears if `clears`. Other nodes
- * are asked from feature level 4. */
+/* The same for the statistics of statements, which each node first clears if `clears`. */
 enum status sql_activity_statements(struct sql_context *context, bool clears, struct arena *arena,
                                     Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
 /* Calls sql_table_locks_release_escalated for a session of any node. Also returns true if that node

@@ -53,7 +53,6 @@
     SQL_SETTING_ROW("recursive_worktable_factor", "10", cost)                                      \
     SQL_SETTING_ROW("seq_page_cost", "1", cost)
 
-/* All need feature level 5, because roles, databases and functions store settings. */
 sql_setting_type sql_planner_flag, sql_planner_cost, sql_planner_count, sql_planner_pages,
     sql_planner_exclusion, sql_planner_cache_mode;
 

@@ -67,7 +67,6 @@ enum {
       "cairn: the etcd key space has been written to; restore into a new cluster")                 \
     X(SPAN_DIVIDED, FAILED_PRECONDITION,                                                           \
       "cairn: a range begins inside table 1; remove that boundary with \"cairn range merge\"")     \
-    X(NOT_ENABLED, FAILED_PRECONDITION, "cairn: the etcd API is not enabled")                      \
     X(DAMAGED, DATA_LOSS, "cairn: stored data is damaged")                                         \
     X(INTERNAL, INTERNAL, "cairn: internal error")
 

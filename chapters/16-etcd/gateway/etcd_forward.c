@@ -278,7 +278,7 @@ static uint64_t memory_limit_of(const struct etcd_forward *forward) {
     return bytes + (forward->payload.data[0] == ETCD_OP_KEEP_ALIVE ? bytes / 4 : bytes / 8);
 }
 
-static struct etcd_reply admit(struct etcd_forward *forward, struct error *scratch) {
+static struct etcd_reply admit(struct etcd_forward *forward) {
     struct etcd_server *server = forward->server;
     struct etcd_request request = {0};
     enum etcd_error error =
@@ -289,7 +289,7 @@ static struct etcd_reply admit(struct etcd_forward *forward, struct error *scrat
         threshold_note(server->env, THRESHOLD_ETCD_FORWARD_BYTES);
         return etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS);
     }
-    return error == ETCD_OK ? etcd_server_check(server, scratch) : etcd_reply_of_error(error);
+    return error == ETCD_OK ? etcd_server_check(server) : etcd_reply_of_error(error);
 }
 
 static uint64_t timeout_of(const struct etcd_forward *forward) {
@@ -306,8 +306,7 @@ void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
     forward->arg = arg;
     server->forward_bytes += size_of(forward);
     counter_add(server->requests, 1);
-    struct error scratch;
-    struct etcd_reply refusal = admit(forward, &scratch);
+    struct etcd_reply refusal = admit(forward);
     if (refusal.error != ETCD_OK) {
         complete(forward, refusal);
     } else if (forward->route == ETCD_ROUTE_REPLICA) {

@@ -59,8 +59,8 @@ struct etcd_server {
 static inline struct etcd_server *etcd_server_of(const struct grpc_call *call) {
     return call->service->context;
 }
-/* ETCD_OK, or why no request can be served. The text may borrow from `scratch`. */
-struct etcd_reply etcd_server_check(const struct etcd_server *server, struct error *scratch);
+/* ETCD_OK, or why no request can be served. */
+struct etcd_reply etcd_server_check(const struct etcd_server *server);
 /* Splits the etcd span from the SQL tables, once, in the background. */
 void etcd_server_isolate_span(struct etcd_server *server);
 Etcdserverpb__ResponseHeader etcd_header(const struct etcd_server *server, int64_t revision);

@@ -8,8 +8,8 @@
  * Integers are little-endian; the encodings are those of codec.h. An etcd block holds one EtcdPage.
  * Versions are sorted by key, then oldest first. In a full backup their timestamps are 0.
  *
- * If the cluster's clock has ever stepped, which is recorded from feature level 2 on, the first
- * version has BACKUP_CLOCK_STEPS_KEY and the steps so far (clock_steps.h). It is not restored.
+ * If the cluster's clock has ever stepped, the first version has BACKUP_CLOCK_STEPS_KEY and the
+ * steps so far (clock_steps.h). It is not restored.
  *
  * A block's checksum is seeded with the file's id and the block's offset, so a block is valid in
  * only one place. The manifest has the file's size, so every byte is covered. */

@@ -15,7 +15,7 @@
  *  1. A call is one transaction, and the node keeps no state between calls.
  *  2. A call may be repeated on any node. A delayed duplicate never overwrites a client's data.
  *
- * Below feature level 1 the methods fail with INVALID. In secure mode, only the administrator and
+ * In secure mode, only the administrator and
  * nodes can make RPC calls. On the loop; each call runs on a coroutine. */
 #ifndef CAIRN_BACKUP_SERVICE_H
 #define CAIRN_BACKUP_SERVICE_H

@@ -1,8 +1,7 @@
 /* top_statements.h - the statements that have taken the most time, for the dashboard.
  *
  * These are the entries of pg_stat_statements, summed over nodes, roles and databases. Show them
- * only to superusers and pg_monitor. Below feature level 4, other nodes are not asked. On the loop;
- * nothing suspends. */
+ * only to superusers and pg_monitor. On the loop; nothing suspends. */
 #ifndef CAIRN_TOP_STATEMENTS_H
 #define CAIRN_TOP_STATEMENTS_H
 

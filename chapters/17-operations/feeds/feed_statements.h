@@ -12,8 +12,7 @@
 
 #include "sql_session.h"
 
-/* Executes one statement; for sql_server_options.execute_feed. Fails with 0A000 (feature not
- * supported) below feature level 1. */
+/* Executes one statement; for sql_server_options.execute_feed. */
 enum status feed_execute(struct sql_session *session, const struct sql_execution_request *request,
                          struct arena *arena, char *tag, struct sql_error *error) MUST_CHECK;
 

@@ -23,8 +23,7 @@ struct election_timeout {
  * the replica set's timeout without any extension; 0 means Raft's default. */
 void election_timeout_start(struct election_timeout *timeout, uint64_t base_ns,
                             struct metrics *metrics);
-/* Begins to change the timeout to `setting_ms`, or continues a change that had to wait for feature
- * level 1. */
+/* Begins to change the timeout to `setting_ms`. */
 void election_timeout_set(struct election_timeout *timeout, uint32_t setting_ms);
 /* Stops the timer of a change in progress. Accepts a zero-filled struct. */
 void election_timeout_stop(struct election_timeout *timeout);

@@ -4,8 +4,7 @@
  * notifications along with its other writes (notify_store.h). On each node a relay reads them
  * (notify_relay.h) and offers them to the listening sessions (notify_listener.h).
  *
- *   METHOD_NOTIFY_WAKE   an empty one-way message: notifications were committed (feature level
- *                        3) */
+ *   METHOD_NOTIFY_WAKE   an empty one-way message: notifications were committed */
 #ifndef CAIRN_NOTIFY_H
 #define CAIRN_NOTIFY_H
 

@@ -1,4 +1,4 @@
-/* notify_store.h - notifications in the key space of transactions (feature level 3).
+/* notify_store.h - notifications in the key space of transactions.
  *
  *   table 2 | 1 | transaction | sequence | database | sender's pid | channel | payload
  *

@@ -35,7 +35,7 @@ struct routine_session *routine_session_of(struct sql_context *context);
 struct sql_context *routine_context_of(const struct sql_objects *objects);
 /* The grammar with the statements of all plug-ins. `context` may be NULL. */
 struct sql_grammar routine_grammar_of(const struct sql_context *context);
-/* pl_parse with that grammar. 0A000 if the body needs a higher feature level. */
+/* pl_parse with that grammar. */
 enum status routine_parse(struct arena *arena, const struct sql_context *context,
                           const RoutineDescriptor *routine, struct pl_program *out,
                           struct sql_error *error) MUST_CHECK;

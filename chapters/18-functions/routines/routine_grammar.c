@@ -478,7 +478,7 @@ static void parse_form(struct parser *parser, const struct form *form, bool repl
     form->function(parser, function);
 }
 
-/* The built-in grammar has one form of DO, which older releases ran too. It keeps that. */
+/* The built-in grammar has one form of DO, which is left to it. */
 static bool parse_do(struct parser *parser, struct ast_statement *statement) {
     struct sql_error ignored = {0};
     struct parser probe = probe_of(parser, &ignored);

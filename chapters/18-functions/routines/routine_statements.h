@@ -122,9 +122,9 @@ enum status routine_find_written(struct sql_context *context, struct arena *aren
 enum status aggregate_define(struct ddl *ddl, const struct ast_function *tree,
                              RoutineDescriptor *routine) MUST_CHECK;
 
-/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From
- * feature level 4 on, they add the objects that it names to `uses`. The last takes the only query
- * of the frame's function; its results live in the statement's arena. */
+/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. They
+ * add the objects that it names to `uses`. The last takes the only query of the frame's function;
+ * its results live in the statement's arena. */
 struct pl_frame;
 enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine,
                                 RoutineArgument *arg) MUST_CHECK;

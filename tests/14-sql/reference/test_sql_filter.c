@@ -2,7 +2,6 @@
  * filter. */
 #include <string.h>
 
-#include "feature_level.h"
 #include "harness.h"
 #include "mem.h"
 #include "session_fixture.h"
@@ -109,12 +108,6 @@ SQL_TEST("1", 0, a_filter_with_too_many_spans_misses_no_conflict) {
     play(client, table, (struct scenario){mine, "UPDATE t SET v = -1 WHERE id = 3", true});
     play(client, table, (struct scenario){mine, "UPDATE t SET v = -1 WHERE id = 600", false});
     buf_deinit(&sql);
-}
-
-SQL_TEST("1", 0, below_level_7_the_span_is_validated) {
-    static const struct feature_gate gate = {FEATURE_LEVEL_6};
-    sql_solo_server(client->fixture->solo)->options.features = &gate;
-    play(client, TABLE, (struct scenario){CLEANUP, HARMLESS, false});
 }
 
 SQL_TEST("1", 0, a_row_that_made_the_filter_fail_must_not_change) {

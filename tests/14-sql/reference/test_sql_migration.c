@@ -1,6 +1,5 @@
-/* test_sql_migration.c - VALIDATE CONSTRAINT and REINDEX beside other sessions, and what a cluster
- * below feature level 2 refuses. The scripts in tests/sql compare their results with PostgreSQL. */
-#include "feature_level.h"
+/* test_sql_migration.c - VALIDATE CONSTRAINT and REINDEX beside other sessions. The scripts in
+ * tests/sql compare their results with PostgreSQL. */
 #include "harness.h"
 #include "query_checks.h"
 #include "row_codec.h"
@@ -147,24 +146,4 @@ SQL_TEST("8", 0, an_index_never_gets_the_oid_of_another_object) {
                       "WHERE conrelid = 't'::regclass AND oid <> conrelid",
                       "4");
     }
-}
-
-/* ---- feature levels -------------------------------------------------------------------------- */
-
-SQL_TEST("8", 0, level_1_refuses_only_what_needs_a_new_format) {
-    static const struct feature_gate level_1 = {FEATURE_LEVEL_1};
-    static const char *const refused[] = {
-        "ALTER TABLE t ADD CHECK (w > 0) NOT VALID",
-        "ALTER TABLE t ADD FOREIGN KEY (w) REFERENCES t NOT VALID",
-        "ALTER TABLE t ALTER w SET (n_distinct = 2)", "ALTER TABLE t ALTER w SET STATISTICS 0",
-        "REINDEX TABLE CONCURRENTLY t"};
-    client->session->context.server->options.features = &level_1;
-    create_table(client);
-    for (size_t i = 0; i < ARRAY_LEN(refused); i++)
-        query_fails(client, refused[i], "feature level 2");
-    query_succeeds(client, "ALTER TABLE t ALTER w RESET (n_distinct), ALTER w SET STATISTICS -1");
-    damage_index(client);
-    query_succeeds(client, "REINDEX TABLE t");
-    query_returns(client, "SELECT id FROM t WHERE v = 1", "1");
-    assert_null(strstr(run(client, "SHOW JOBS"), "REINDEX"));
 }

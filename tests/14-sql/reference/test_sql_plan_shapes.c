@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "feature_level.h"
 #include "harness.h"
 #include "mem.h"
 #include "prng.h"
@@ -46,7 +45,7 @@ static void expect_few_rows(struct client *client, long most, const char *query)
     }
 }
 
-SQL_TEST("8", 0, one_request_carries_many_spans_from_feature_level_1_on) {
+SQL_TEST("8", 0, one_request_carries_many_spans) {
     const char *list = "SELECT count(*) FROM t WHERE k IN (1, 30, 500, 900)";
     const char *ranges = "SELECT count(*) FROM t WHERE k BETWEEN 5 AND 6 OR k = 90 OR k > 1498";
     const char *join = "SELECT count(*) FROM t a JOIN t b ON b.k = a.id * 7 WHERE a.id < 20";
@@ -54,11 +53,6 @@ SQL_TEST("8", 0, one_request_carries_many_spans_from_feature_level_1_on) {
     assert_int_equal(1, requests(client, list, "16"));
     assert_int_equal(1, requests(client, ranges, "16"));
     assert_int_equal(2, requests(client, join, "80"));
-    static const struct feature_gate old = {FEATURE_LEVEL_0};
-    client->session->context.server->options.features = &old;
-    assert_int_equal(4, requests(client, list, "16"));
-    assert_int_equal(3, requests(client, ranges, "16"));
-    assert_int_equal(21, requests(client, join, "80"));
 }
 
 /* One request for the outer rows, then one for each 4, 16, 64 and 256 different keys. */

@@ -3,7 +3,6 @@
 #include <time.h>
 
 #include "co.h"
-#include "feature_level.h"
 #include "harness.h"
 #include "mem.h"
 #include "session_fixture.h"
@@ -45,70 +44,22 @@ SQL_TEST("1", 0, a_table_of_the_same_name_starts_empty) {
     assert_answer("id\nSELECT 0\n", client, "SELECT * FROM t");
 }
 
-/* Without range deletions (test_sql_reclaim.c). */
-static void sweep_by_keys(struct client *client) {
-    static const struct feature_gate level_0 = {FEATURE_LEVEL_0};
-    client->session->context.server->options.features = &level_0;
-}
-
-SQL_TEST("1", 0, the_rows_of_a_dropped_table_are_deleted_in_the_end) {
-    sweep_by_keys(client);
+SQL_TEST("1", 0, the_rows_of_a_small_dropped_table_are_deleted_in_the_end) {
     struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
     struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
     run(client, "CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY)");
     run(client, "INSERT INTO u VALUES (1), (2)");
     run(client, "INSERT INTO t VALUES (1)");
-    for (int i = 0; i < 11; i++) /* 2,048 rows: more than one slice */
+    for (int i = 0; i < 9; i++) /* 512 rows; larger tables are in test_sql_reclaim.c */
         run(client, "INSERT INTO t SELECT a.id + b.m FROM t a, (SELECT max(id) AS m FROM t) b");
-    assert_answer("count\n2048\nSELECT 1\n", client, "SELECT count(*) FROM t");
+    assert_answer("count\n512\nSELECT 1\n", client, "SELECT count(*) FROM t");
     run(client, "BEGIN; DROP TABLE t; ROLLBACK");
-    assert_answer("count\n2048\nSELECT 1\n", client, "SELECT count(*) FROM t");
+    assert_answer("count\n512\nSELECT 1\n", client, "SELECT count(*) FROM t");
     assert_answer("DROP TABLE\n", client, "DROP TABLE t");
-    while (swept->value < 2048) /* the test's limit ends it */
+    while (swept->value < 512) /* the test's limit ends it */
         assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
-    assert_int_equal(2048, swept->value);
+    assert_int_equal(512, swept->value);
     assert_answer("id\n1\n2\nSELECT 2\n", client, "SELECT * FROM u");
-}
-
-/* How many commands it takes to sweep a table of so many rows away. */
-static uint64_t commands_to_sweep(struct client *client, unsigned rows) {
-    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
-    struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
-    struct counter *commands = metrics_counter(metrics, "cairn_store_commands_total", "");
-    char fill[80];
-    snprintf(fill, sizeof(fill), "INSERT INTO t SELECT generate_series(1, %u)", rows);
-    run(client, "CREATE TABLE t (id int PRIMARY KEY)");
-    run(client, fill);
-    uint64_t goal = swept->value + rows, before = commands->value;
-    assert_answer("DROP TABLE\n", client, "DROP TABLE t");
-    while (swept->value < goal) /* the test's limit ends it */
-        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
-    return commands->value - before;
-}
-
-SQL_TEST("1", 0, the_last_rows_of_a_dropped_table_cost_no_more_to_delete_than_the_first) {
-    TEST_LIMIT(60000);
-    sweep_by_keys(client);
-    uint64_t small = commands_to_sweep(client, 10000);
-    assert_in_range(commands_to_sweep(client, 40000), small, 4 * small);
-}
-
-/* The sweep should use a tenth of the time. A busy machine only lowers its share. */
-SQL_TEST("1", 0, a_node_without_clients_still_pauses_between_slices_of_a_sweep) {
-    sweep_by_keys(client);
-    TEST_LIMIT(60000);
-    struct env *env = client->fixture->env;
-    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
-    struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
-    run(client, "CREATE TABLE t (id int PRIMARY KEY)");
-    run(client, "INSERT INTO t SELECT generate_series(1, 20000)");
-    run(client, "DROP TABLE t");
-    uint64_t start_ns = env_now_ns(env);
-    clock_t start_cpu = clock();
-    while (swept->value < 20000) /* the test's limit ends it */
-        assert_status(STATUS_OK, co_sleep(env, 10 * NS_PER_MS));
-    uint64_t cpu_ns = (uint64_t)(clock() - start_cpu) * (NS_PER_S / CLOCKS_PER_SEC);
-    assert_in_range(cpu_ns, 0, (env_now_ns(env) - start_ns) / 3);
 }
 
 SQL_TEST("1", 0, the_catalog_can_be_listed) {

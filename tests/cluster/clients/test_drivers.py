@@ -86,20 +86,6 @@ def only_a_superuser_gives_a_function_a_restricted_setting():
             fails("42501", lambda: sql.query(text), "set parameter")
 
 
-@test
-def level_3_stores_and_sends_nothing_new_for_drivers():
-    with Cluster(flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
-        sql.query("CREATE TABLE t (id serial PRIMARY KEY, parent int REFERENCES t); ALTER TABLE t ENABLE TRIGGER ALL")
-        for text in ("ALTER TABLE t DISABLE TRIGGER ALL", "SET session_replication_role = replica",
-                     "SET datestyle = SQL",
-                     "SET intervalstyle = sql_standard", "SELECT gen_random_bytes(1)", "SELECT (old).id FROM t old",
-                     "SELECT pg_sequence_last_value('t_id_seq')", "SELECT * FROM pg_available_extensions()",
-                     "TABLE pg_prepared_statements", "TABLE pg_cursors", "SELECT TIME WITHOUT TIME ZONE '04:05'"):
-            fails("0A000", lambda: sql.query(text), "cairn cluster upgrade")
-        equal(["word"], sql.query("SELECT * FROM pg_get_keywords()").columns)
-        equal([], outcome_of_cancel(cluster))
-
-
 def fields_of_error(action):
     try:
         action()

@@ -1,4 +1,4 @@
-"""What applications and their tools rely on and PostgreSQL cannot record: counters, the hint of 40001, feature levels,
+"""What applications and their tools rely on and PostgreSQL cannot record: counters, the hint of 40001,
 and addresses and collations in feeds and backups."""
 import os
 import subprocess
@@ -81,22 +81,21 @@ def hint_after_write_skew(node, begin, before="SELECT"):
 @test
 def the_hint_of_a_serialization_failure_is_a_statement_that_prevents_it():
     plain, choice = "The transaction might succeed if retried.", "SET default_transaction_isolation = serializable"
-    for level, target in (6, 'DATABASE "My App"'), (7, "ROLE ALL"):
-        with Cluster(nodes=1, flags=[f"--max-feature-level={level}"]) as cluster, cluster[1].connect() as admin:
-            node = cluster[1]
-            admin.run('CREATE DATABASE "My App"')
-            hint = hint_after_write_skew(node, "BEGIN")
-            within(hint, f"ALTER {target} SET default_transaction_isolation")
-            equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
-            equal(plain, hint_after_write_skew(node, "BEGIN; SET transaction_isolation = serializable"))
-            equal(plain, hint_after_write_skew(node, "BEGIN", choice))
-            equal(hint, hint_after_write_skew(node, "BEGIN", f"{choice}; RESET ALL"))
-            equal(hint, hint_after_write_skew(node, "BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE; COMMIT"))
-            admin.run(f"ALTER {target} {choice}")
-            equal(plain, hint_after_write_skew(node, "BEGIN"))
-            admin.run(hint[hint.index("ALTER"):hint.index(" and reconnect")])
-            equal(None, hint_after_write_skew(node, "BEGIN"))
-            equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
+        node = cluster[1]
+        admin.run('CREATE DATABASE "My App"')
+        hint = hint_after_write_skew(node, "BEGIN")
+        within(hint, "ALTER ROLE ALL SET default_transaction_isolation")
+        equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
+        equal(plain, hint_after_write_skew(node, "BEGIN; SET transaction_isolation = serializable"))
+        equal(plain, hint_after_write_skew(node, "BEGIN", choice))
+        equal(hint, hint_after_write_skew(node, "BEGIN", f"{choice}; RESET ALL"))
+        equal(hint, hint_after_write_skew(node, "BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE; COMMIT"))
+        admin.run(f"ALTER ROLE ALL {choice}")
+        equal(plain, hint_after_write_skew(node, "BEGIN"))
+        admin.run(hint[hint.index("ALTER"):hint.index(" and reconnect")])
+        equal(None, hint_after_write_skew(node, "BEGIN"))
+        equal(plain, hint_after_write_skew(node, "BEGIN ISOLATION LEVEL SERIALIZABLE"))
 
 
 @test
@@ -119,20 +118,6 @@ def live_tuples_are_those_that_analyze_counted():
         sql.run("CREATE TABLE counted AS SELECT generate_series(1, 30)")
         sql.run("ANALYZE counted")
         equal("30", sql.query("SELECT pg_stat_get_live_tuples('counted'::regclass)").value)
-
-
-@test
-def what_older_nodes_could_not_read_waits_for_feature_level_7():
-    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as sql:
-        sql.run("CREATE TABLE t (s text); CREATE DOMAIN d int")
-        function = "CREATE FUNCTION f(anyelement) RETURNS anyelement LANGUAGE plpgsql AS $$BEGIN RETURN {}; END$$"
-        for statement in ("ALTER ROLE ALL SET work_mem = '1MB'", "ALTER TABLE t ALTER s SET STORAGE MAIN",
-                          "SELECT 'simple'::regdictionary",
-                          "SELECT NULL::d[]", "SELECT array_fill(0, '{1}')", "SELECT ts_lexize('simple', 'a')",
-                          "SELECT pg_relation_is_updatable('t', false)", function.format("$0")):
-            equal("0A000", sqlstate_of(sql.run, statement), statement)
-        sql.run(function.format("'$0'"))
-        equal("{5,1}", sql.query("SELECT * FROM information_schema._pg_expandarray(ARRAY[5])").value)
 
 
 @test
@@ -170,20 +155,6 @@ def addresses_and_collations_reach_feeds_and_backups():
         cairn(target, "restore", f"--from={backups}")
         with target[1].connect() as sql:
             equal("::1/128É", sql.query("SELECT id || lower(name) FROM t WHERE net = '10/8'").value)
-
-
-@test
-def addresses_and_collations_wait_for_feature_level_2():
-    with Cluster(nodes=1, flags=["--max-feature-level=1"]) as cluster, cluster[1].connect() as sql:
-        sql.run('CREATE TABLE t (s text COLLATE "default")')
-        for statement in ("CREATE TABLE u (a inet)", "CREATE TABLE u (a _cidr)",
-                          'CREATE TABLE u (s text COLLATE "C")',
-                          'ALTER TABLE t ALTER s TYPE text COLLATE "C"', 'CREATE INDEX ON t (s COLLATE "C")',
-                          "CREATE TABLE u AS SELECT * FROM pg_stat_replication", "SELECT inet('::1')",
-                          "SELECT '::1' <<= '::/0'", "SELECT host('::1')", "SELECT parse_ident('a')",
-                          "CREATE VIEW v AS SELECT * FROM pg_stat_database"):
-            equal("0A000", sqlstate_of(sql.run, statement), statement)
-        equal("text", sql.query("SELECT pg_typeof(client_addr) FROM pg_stat_activity LIMIT 1").value)
 
 
 @soak("CLUSTER_PROGRAMS")

@@ -151,7 +151,7 @@ def a_refused_command_leaves_the_cluster_as_it_was():
     before = state()
     for command in "add", "restart":
         within(cluster.cairn("cluster", command, "--cache=plenty", status=1), '"plenty" is not a value for --cache')
-    for flag, reason in (("--transport=quic", "secure mode"), ("--max-feature-level=3", "only level 3"),
+    for flag, reason in (("--transport=quic", "secure mode"), ("--max-feature-level=6", "is not a value"),
                          ("--otlp-endpoint=nowhere", "http://")):
         within(cluster.cairn("cluster", "restart", flag, status=1), reason)
     within(cluster.cairn("cluster", "add", "--engine=rocks", status=1), '"rocks" is not a value for --engine')
@@ -216,9 +216,10 @@ def a_start_that_fails_does_not_make_the_cluster_secure():
         cluster.cairn("cluster", "start", "--secure", f"--port={cluster.port}", flag, status=1)
         equal([], os.listdir(cluster.directory))
     cluster.start().stop()
-    alone = cairn_with_script('[ "$1" = --node-id=1 ] || sleep 1')  # node 2 fails later than node 1
-    start = [alone, "cluster", "start", "--secure", "--max-feature-level=3", f"--dir={cluster.directory}"]
-    within(run_program(start)[1], "only level 3")
+    # Node 2 fails later than node 1.
+    alone = cairn_with_script('[ "$1" = --node-id=1 ] || sleep 1; echo "out of order" >&2; exit 1')
+    start = [alone, "cluster", "start", "--secure", f"--dir={cluster.directory}"]
+    within(run_program(start)[1], "out of order")
     assert not Path(cluster.directory, "certs").exists()
 
 

@@ -148,12 +148,10 @@ def bad_backups_are_refused_before_anything_is_written_and_format_1_still_restor
             equal("2 deux,3 three", sql.query("SELECT string_agg(id || ' ' || v, ',' ORDER BY id) FROM t").value)
         equal("second", cairn(target, "kv", "get", "k"))
         within(cairn(target, "restore", f"--from={SAMPLE}", status=1), "already finished")
-    for flags, words, message in (([], ("kv", "put", "a", "b"), "not empty"),
-                                  ([], ("sql", "-c", "CREATE ROLE r"), "not empty"),
-                                  (["--max-feature-level=0"], ("sql", "-c", "SELECT 2"), "feature level 1")):
-        with Cluster(nodes=1, flags=["--engine=mem", *flags]) as target:
+    for words in ("kv", "put", "a", "b"), ("sql", "-c", "CREATE ROLE r"):
+        with Cluster(nodes=1, flags=["--engine=mem"]) as target:
             cairn(target, *words)
-            within(cairn(target, "restore", f"--from={SAMPLE}", status=1), message)
+            within(cairn(target, "restore", f"--from={SAMPLE}", status=1), "not empty")
             cairn(target, "sql", "-c", "CREATE TABLE t (a int)")
 
 
@@ -292,22 +290,15 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
 
 
 @slow
-def an_upgraded_cluster_is_restored_to_the_middle_of_an_index_build_and_of_a_load():
+def a_cluster_is_restored_to_the_middle_of_an_index_build_and_of_a_load():
     def time_of_running_job():
         jobs, now = sql.run(f"SHOW JOBS; {NOW}")
         return any("running" in row for row in jobs.rows) and now.value
 
     backups = temporary_directory()
-    with Cluster(nodes=1, flags=["--max-feature-level=0"]) as source, Cluster(nodes=1) as target:
+    with Cluster(nodes=1) as source, Cluster(nodes=1) as target:
         cairn(source, "sql", "-c", "CREATE TABLE t AS SELECT md5(i::text) v FROM generate_series(1, 100000) i")
-        within(cairn(source, "backup", f"--to={backups}", status=1), "cairn cluster upgrade")
-        source.kill_all()
-        source.flags.remove("--max-feature-level=0")
-        cairn(source.start(), "cluster", "upgrade")
-        until("the level is active", lambda: source.cairn("backup", f"--to={backups}")[0] == 0)
-        with Cluster(nodes=1) as early:
-            cairn(early, "restore", f"--from={backups}")
-            within(cairn(early, "sql", "-c", "SELECT lower('É') || count(*) FROM t"), "É100000")  # LC_CTYPE C
+        cairn(source, "backup", f"--to={backups}")
         with source[1].connect() as sql, source[1].connect(timeout_s=300) as loader, ThreadPoolExecutor() as pool:
             loader.query("BEGIN; CREATE TABLE loaded AS SELECT repeat('x', 1000) FROM generate_series(1, 30000)")
             build = pool.submit(cairn, source, "sql", "-c", "CREATE UNIQUE INDEX ON t (v)")

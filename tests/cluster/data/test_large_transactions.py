@@ -34,13 +34,6 @@ def the_limit_follows_the_memory_and_undone_writes_do_not_count():
 
 
 @test
-def the_limit_is_64_mib_at_feature_level_3():
-    with Cluster(1, flags=["--sql-memory=1G", "--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
-        sql.query(WIDE)
-        fails("54000", lambda: insert(sql, 90), f"limit of {64 << 20} bytes")
-
-
-@test
 def a_leader_refuses_more_than_its_own_memory_allows():
     with Cluster(1, flags=["--sql-memory=16M"]) as cluster:
         cluster.flags[0] = "--sql-memory=1G"

@@ -37,28 +37,6 @@ def start_on(node, directory):
 
 
 @test
-def a_copy_from_before_the_upgrade_is_refused_after_it():
-    with Cluster(flags=["--max-feature-level=0"]) as cluster:
-        make_table(cluster[1])
-        cluster.kill_all()
-        saved = shutil.copytree(cluster[3].data, os.path.join(cluster.directory, "saved"))
-        cluster.flags.remove("--max-feature-level=0")
-        cluster.start()
-        control = os.path.join(cluster[3].data, "control")
-        assert not os.path.exists(control), "level 0 stores nothing new"
-        cairn(0, "cluster", "upgrade", f"--port={cluster.port}")
-        until("the guard is active", lambda: os.path.exists(control))
-        cluster[2].kill()
-        until("nodes 1 and 3 commit", lambda: execute(cluster[1], "UPDATE t SET id = id + 10") or True)
-        cluster[3].kill()
-        shutil.rmtree(cluster[3].data)
-        os.rename(saved, cluster[3].data)
-        expect_end(cluster[3], "is an old copy: node 1 has seen a later state of node 3", "cairn node remove 3")
-        expect_end(cluster[3], "is an old copy")
-        equal("2", value(cluster[2].start().await_serving(), "SELECT count(*) FROM t WHERE id > 10"))
-
-
-@test
 def missing_wal_segments_are_reported_and_recover_keeps_the_rest():
     with Cluster(nodes=1) as cluster:
         node = cluster[1]

@@ -99,15 +99,14 @@ def ranges_are_named_after_their_tables_and_indexes():
 
 
 @test
-def the_most_expensive_statements_of_all_nodes_are_listed_from_level_4():
-    for level, calls in ((4, 2), (3, 1)):
-        with Cluster(nodes=2, flags=[f"--max-feature-level={level}"]) as cluster:
-            for node in cluster.nodes:
-                with node.connect() as client:
-                    client.run("".join(f"SELECT 1 AS c{k};" for k in range(12)))
-                    client.query("SELECT pg_sleep(0.1), 'secret' AS \"<b>\"")
-            top = await_document(cluster[1], "the statement", lambda d, calls=calls: [(calls, calls)] == [
-                (one["calls"], one["rows"]) for one in d["statements"] if '"<b>"' in one["query"]])["statements"]
-            times = [one["total_us"] for one in top]
-            equal((10, sorted(times, reverse=True)), (len(top), times))
-            assert times[0] >= calls * 100_000 and "secret" not in json.dumps(top), top
+def the_most_expensive_statements_of_all_nodes_are_listed():
+    with Cluster(nodes=2) as cluster:
+        for node in cluster.nodes:
+            with node.connect() as client:
+                client.run("".join(f"SELECT 1 AS c{k};" for k in range(12)))
+                client.query("SELECT pg_sleep(0.1), 'secret' AS \"<b>\"")
+        top = await_document(cluster[1], "the statement", lambda d: [(2, 2)] == [
+            (one["calls"], one["rows"]) for one in d["statements"] if '"<b>"' in one["query"]])["statements"]
+        times = [one["total_us"] for one in top]
+        equal((10, sorted(times, reverse=True)), (len(top), times))
+        assert times[0] >= 200_000 and "secret" not in json.dumps(top), top

@@ -75,13 +75,3 @@ def statement_statistics_are_bounded_and_private():
         fails("42501", lambda: sql.run("SELECT pg_stat_statements_reset()"))
         sql.run("RESET ROLE; GRANT pg_monitor TO app; SET ROLE app")
         equal([], stats(sql, "<insufficient%"))
-
-
-@test
-def statement_statistics_are_local_at_feature_level_3():
-    cluster = Cluster(flags=["--max-feature-level=3"])
-    with cluster, cluster[1].connect() as sql, cluster[2].connect() as other:
-        for session in (sql, other):
-            session.run("SELECT 1 AS one")
-        equal(["1"], stats(sql, "% AS one", "calls"))
-        fails("0A000", lambda: sql.run("SELECT pg_stat_statements_reset()"), "feature level")

@@ -53,16 +53,3 @@ def a_local_cluster_remembers_its_gateways_and_does_not_count_on_them():
     cairn(cluster, "node", "remove", "2")
     within(cairn(cluster, *start), "node 1 serves", "node 2 was removed", "node 3 was removed")
     cairn(cluster, "cluster", "stop")
-
-
-@test
-def a_gateway_is_refused_until_the_cluster_is_at_level_2():
-    cluster = Cluster(nodes=2)
-    cairn(cluster, "cluster", "start", "--nodes=1", f"--port={cluster.port}", "--max-feature-level=1")
-    add = ["cluster", "add", "--gateways=1", "--max-feature-level=7"]
-    within(cairn(cluster, *add, status=1), "a gateway node needs feature level 2")
-    cairn(cluster, "cluster", "restart", "--max-feature-level=7")
-    within(cairn(cluster, *add, status=1), "a gateway node", "level 2", "cairn cluster upgrade")
-    cairn(cluster, "cluster", "upgrade")
-    within(cairn(cluster, *add), f"node 2 serves on 127.0.0.1:{cluster.port + 1} as a gateway")
-    cairn(cluster, "cluster", "stop")

@@ -53,16 +53,6 @@ def settings_and_leader_regions_are_validated_and_stored():
 
 
 @test
-def feature_level_0_stores_nothing_about_regions():
-    with Cluster(nodes=1, flags=["--max-feature-level=0"]) as cluster, cluster[1].connect() as connection:
-        within(cairn(cluster, "cluster", "set", "clock_bound", "1s", status=1), "cairn cluster upgrade")
-        fails("0A000", lambda: connection.query("CREATE TABLE t (id int) WITH (leader_region = 'eu')"))
-        fails("42P01", lambda: connection.query("SELECT * FROM t AS OF SYSTEM TIME '-2s'"))
-        connection.query("CREATE TABLE t (id int)")
-        equal(0, metric(cluster[1], "cairn_closed_timestamps_total"))
-
-
-@test
 def malformed_regions_and_network_rules_are_refused():
     cluster = Cluster()
     for names in ("", "eu,", "eu,eu", "e u", "x" * 64):

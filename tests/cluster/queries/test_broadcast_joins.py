@@ -4,7 +4,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, slow, test, within
+from cairntest.check import equal, slow, within
 from cairntest.processes import Cluster, until
 
 ROWS = 40000
@@ -77,11 +77,3 @@ def a_broadcast_join_reads_one_snapshot_of_both_sides_through_splits_and_deaths_
             stopping.set()
         for client in clients:
             client.result()
-
-
-@test
-def joins_run_at_the_gateway_until_every_node_can_run_them():
-    with Cluster(1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as sql:
-        load(sql)
-        equal([(str(ROWS), "0")], sql.query(REPORT).rows)
-        within(plan(sql), "Broadcast (actual", "Seq Scan on sales (at the ranges)")

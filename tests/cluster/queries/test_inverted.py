@@ -70,13 +70,6 @@ def rows_with_the_most_terms_can_be_checked():
 
 
 @test
-def an_inverted_index_needs_feature_level_3():
-    with Cluster(nodes=1, flags=["--max-feature-level=2"]) as cluster, cluster[1].connect() as sql:
-        sql.query(TABLE)
-        fails("0A000", lambda: sql.query("CREATE INDEX ON t USING gin (tags)"))
-
-
-@test
 def dumps_backups_and_feeds_keep_the_index_and_show_only_rows():
     search = "SELECT id FROM t WHERE tags @> '{7}' AND body LIKE '%w7%'"
     backup = temporary_directory() + "/backup"

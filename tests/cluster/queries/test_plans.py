@@ -8,8 +8,8 @@ from cairntest.processes import Cluster, until
 
 
 @contextlib.contextmanager
-def analyzed(rows, indexes, flags=()):
-    with Cluster(nodes=1, flags=flags) as cluster, cluster[1].connect() as sql:
+def analyzed(rows, indexes):
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         sql.run("CREATE TABLE t (id int PRIMARY KEY, day int, few int, rare int, flag bool, s text, tags int[]);"
                 "INSERT INTO t SELECT i, i / 3, i % 4, CASE WHEN i % 50 = 0 THEN i END, i % 50 = 1, 'w' || i, "
                 f"ARRAY[-1, i] FROM generate_series(1, {rows}) i;"
@@ -39,12 +39,6 @@ def estimates_are_close_and_choose_the_index():
                 assert 0.8 < estimated / actual < 1.25 and scan in text, text
         for guessed in "tags @> '{7}'", "day > (SELECT 990)", "few = (SELECT 9)":
             within(plan(sql, f"SELECT * FROM t WHERE {guessed}"), "Index Scan")
-
-
-@test
-def examples_need_feature_level_4():
-    with analyzed(1500, ["USING gin (tags)"], ["--max-feature-level=3"]) as sql:
-        within(plan(sql, "SELECT * FROM t WHERE tags @> '{-1}'"), "Inverted Index Scan")
 
 
 @test
@@ -102,23 +96,22 @@ def a_write_through_arms_changes_each_row_once_after_a_lock_wait():
                "a = 1 WHERE id = 3": "1 1 1 0",  # in both
                "b = 0 WHERE id = 3": "1 1 0 0",  # in none
                "id = 0 WHERE id = 1": "1 1 1 0"}
-    for flags in [], ["--max-feature-level=1"]:
-        with Cluster(nodes=1, flags=flags) as cluster, cluster[1].connect() as sql, cluster[1].connect() as rival, \
-                ThreadPoolExecutor() as threads:
-            sql.run("CREATE TABLE r (id int PRIMARY KEY, a int, b int, n int DEFAULT 0);"
-                    "CREATE INDEX ON r (a); CREATE INDEX ON r (b)")
-            within(plan(sql, update), "Append")
-            for isolation in "read committed", "repeatable read", "serializable":
-                sql.query(f"SET default_transaction_isolation = '{isolation}'")
-                for change, expected in changes.items():
-                    sql.run("DELETE FROM r; INSERT INTO r VALUES (1, 1, 1), (2, 1, 0), (3, 0, 1), (4, 0, 0)")
-                    rival.run(f"BEGIN; UPDATE r SET {change}")
-                    waiting = threads.submit(sql.query, update)
-                    until("the update waits", lambda: rival.query("SELECT FROM pg_locks WHERE NOT granted").rows)
-                    rival.query("COMMIT")
-                    waiting.result()
-                    found = sql.query("SELECT string_agg(n::text, ' ' ORDER BY id) FROM r").value
-                    assert found == expected, f"{flags} {isolation}, {change}: {found}"
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql, cluster[1].connect() as rival, \
+            ThreadPoolExecutor() as threads:
+        sql.run("CREATE TABLE r (id int PRIMARY KEY, a int, b int, n int DEFAULT 0);"
+                "CREATE INDEX ON r (a); CREATE INDEX ON r (b)")
+        within(plan(sql, update), "Append")
+        for isolation in "read committed", "repeatable read", "serializable":
+            sql.query(f"SET default_transaction_isolation = '{isolation}'")
+            for change, expected in changes.items():
+                sql.run("DELETE FROM r; INSERT INTO r VALUES (1, 1, 1), (2, 1, 0), (3, 0, 1), (4, 0, 0)")
+                rival.run(f"BEGIN; UPDATE r SET {change}")
+                waiting = threads.submit(sql.query, update)
+                until("the update waits", lambda: rival.query("SELECT FROM pg_locks WHERE NOT granted").rows)
+                rival.query("COMMIT")
+                waiting.result()
+                found = sql.query("SELECT string_agg(n::text, ' ' ORDER BY id) FROM r").value
+                assert found == expected, f"{isolation}, {change}: {found}"
 
 
 def rows_read(text):
@@ -172,8 +165,6 @@ def every_switch_changes_a_plan_and_cached_plans_follow():
         equal("10", sql.query("EXECUTE two").rows[0][0])  # in the order of the index
         sql.query("SET enable_indexscan = off")
         equal("9", sql.query("EXECUTE two").rows[0][0])
-    with analyzed(1, [], ["--max-feature-level=4"]) as sql:
-        fails("0A000", lambda: sql.query("SET enable_seqscan = off"))
 
 
 @test

@@ -1,10 +1,10 @@
-"""Rows as values, statement triggers and user-defined aggregates: their limits and their feature level."""
+"""Rows as values, statement triggers and user-defined aggregates: their limits."""
 import struct
 
 from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
-from helpers.statements import error_of, sqlstate_of
+from helpers.statements import sqlstate_of
 
 SCHEMA = """CREATE TABLE t (a int, x text, words tsvector); INSERT INTO t VALUES (1, 'one');
     CREATE FUNCTION pair(OUT x int, OUT y int) LANGUAGE sql AS 'SELECT 1, 2';
@@ -45,27 +45,6 @@ def gist_is_an_inverted_index_and_only_for_a_tsvector():
         equal("CREATE INDEX i ON public.t USING gin (words)", sql.query("SELECT pg_get_indexdef('i'::regclass)").value)
         for columns in "a", "words, a", "x gist_trgm_ops":
             equal("0A000", sqlstate_of(sql.run, f"CREATE INDEX ON t USING gist ({columns})"), columns)
-
-
-@test
-def new_forms_wait_for_feature_level_7():
-    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as sql:
-        sql.run(SCHEMA)
-        values = ["t IS NULL", "(a, x) IS NULL", "t::text", "(t).x", "(t).a", "(pair()).x", "(pair()).*",
-                  "ROW(t.*) = ROW(t.*)"]
-        for statement in [f"CREATE VIEW v AS SELECT {value} FROM t" for value in values] + [
-                "CREATE AGGREGATE total(int) (SFUNC = plus, STYPE = int)",
-                "CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION skip()",
-                "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (OLD <> NEW) EXECUTE FUNCTION skip()",
-                "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN (ROW(OLD.*) IS NULL) EXECUTE FUNCTION skip()",
-                "DO 'BEGIN CREATE INDEX ON t (((a, x) IS NULL)); END'",
-                "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION tsvector_update_trigger()"]:
-            error = error_of(sql.run, statement)
-            equal(("0A000", True), (error.sqlstate, "feature level 7" in str(error)), statement)
-        sql.run("""CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW
-            WHEN (OLD.* IS NOT DISTINCT FROM NEW.* OR NEW IS NULL) EXECUTE FUNCTION skip()""")
-        equal(0, len(sql.query("UPDATE t SET a = 1 RETURNING a").rows))
-        equal("2", sql.query("UPDATE t SET a = 2 RETURNING a").value)
 
 
 @test

@@ -1,4 +1,4 @@
-"""Text search where PostgreSQL has no answer to record: feature levels, feeds, backups, and limits."""
+"""Text search where PostgreSQL has no answer to record: feeds, backups, and limits."""
 from cairntest.check import equal, test
 from cairntest.processes import Cluster, temporary_directory
 from helpers.feeds import brief, run_feed
@@ -24,18 +24,6 @@ def vectors_and_queries_reach_feeds_and_backups():
             sql.run("INSERT INTO t VALUES ('dog', 'Dogs')")
             equal("2", sql.query("SELECT count(*) FROM t WHERE words @@ id").value)
         cairn(target, "check")
-
-
-@test
-def text_search_waits_for_feature_level_3():
-    with Cluster(nodes=1, flags=["--max-feature-level=2"]) as cluster, cluster[1].connect() as sql:
-        sql.run("CREATE TABLE t (s text)")
-        for statement in ("CREATE TABLE u (v tsvector)", "CREATE TABLE u (q tsquery[])", "CREATE TABLE u (c regconfig)",
-                          "CREATE INDEX ON t (to_tsvector('simple', s))", "SELECT tsquery('a')",
-                          "SELECT * FROM t WHERE s @@ 'a'", "SELECT * FROM t WHERE s % 'a'",
-                          "SELECT * FROM t WHERE s % ANY ('{a}')", "SELECT s <-> 'a' FROM t", "SELECT !! 'a'",
-                          "ALTER TABLE t ADD CHECK (similarity(s, 'a') > 0)", "SELECT get_current_ts_config()"):
-            equal("0A000", sqlstate_of(sql.run, statement), statement)
 
 
 @test

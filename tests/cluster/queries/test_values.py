@@ -1,4 +1,4 @@
-"""Bit strings, JSON paths and password hashes where PostgreSQL cannot record the answer: limits, feature levels,
+"""Bit strings, JSON paths and password hashes where PostgreSQL cannot record the answer: limits,
 feeds and backups, and the worker thread of crypt."""
 from concurrent.futures import ThreadPoolExecutor
 
@@ -29,14 +29,8 @@ def values_reach_feeds_backups_and_indexes():
 
 
 @test
-def values_wait_for_feature_level_3():
-    with Cluster(nodes=1, flags=["--max-feature-level=2"]) as cluster, cluster[1].connect() as sql:
-        sql.run("CREATE TABLE t (s text, j jsonb)")
-        for value in ("B'1'", "1::bit", "'1'::varbit", "\"bit\"(1, 2)", "'$'::jsonpath", "j @? '$'", "j @@ '$'",
-                      "jsonb_path_exists(j, '$')", "pg_column_size(s)", "digest(s, 'md5')", "gen_salt('bf')",
-                      "crypt(s, s)", "s ~<~ s", "rank() OVER (ORDER BY s USING <)", "to_json((SELECT u FROM t u))"):
-            fails("0A000", lambda: sql.run(f"CREATE VIEW v AS SELECT {value} AS a FROM t"), "feature level")
-        # Calls with only literals keep the meaning that they had before there were bit strings.
+def calls_with_only_literals_mean_bytes_rather_than_bit_strings():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         equal("1 3", sql.query(r"SELECT get_bit('\x02', 1) || ' ' || bit_count('\x07')").value)
 
 
@@ -75,38 +69,3 @@ def password_hashes_leave_the_node_responsive_and_can_be_cancelled():
             observer.run(f"SELECT pg_cancel_backend({sql.pid})")
         equal(["57014", "57014"], [result.result() for result in results[1:]])
         equal("13", observer.query("SELECT length(crypt('the queue is empty', 'ab'))").value)
-
-
-@test
-def what_release_0_6_cannot_read_is_not_stored_at_level_4():
-    queries = ["SELECT '(1,2)'::point", "SELECT point(1, 2) <-> point(3, 4)", "SELECT setseed(0)",
-               "SELECT to_number('1', '9')", "SELECT uuid_generate_v1()", "SELECT U&'a'", "SELECT to_json(ROW(1))",
-               "SELECT percentile_disc(ARRAY[0.5]) WITHIN GROUP (ORDER BY 1)", "SELECT xmin AS x FROM pg_class",
-               "SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY interval '1 day')", "SELECT ('(1)'::text).grantor",
-               "SELECT name FROM pg_show_all_settings()", "SELECT grantee FROM aclexplode('{}')",
-               "SELECT name FROM pg_timezone_names", "SELECT relid FROM pg_stat_all_tables",
-               "SELECT pg_index_column_has_property(0, 1, 'asc')"]
-    columns = ["SELECT wal_bytes FROM pg_stat_statements", "SELECT type_udt_name FROM information_schema.routines"]
-    with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as sql:
-        for query in queries + columns:
-            fails("0A000" if query in queries else "42703", lambda: sql.query(f"CREATE VIEW v AS {query}"))
-        sql.query("CREATE TABLE t (a text PRIMARY KEY)")
-        fails("0A000", lambda: sql.query("CLUSTER t USING t_pkey"))
-        fails("42704", lambda: sql.query("CREATE VIEW v AS SELECT 't'::regtype"))
-        fails("0A000", lambda: sql.query("DO $$ BEGIN ALTER TABLE t ADD CHECK (a <> U&'a'); END $$"))
-        fails("0A000", lambda: sql.query("CREATE FUNCTION f() RETURNS text LANGUAGE sql AS $$ SELECT U&'a' $$"))
-        equal(16, len(sql.query("SELECT * FROM pg_stat_statements").columns))
-        equal("calls", sql.query("SELECT * FROM pg_stat_statements s (a, b, c, d, e, f)").columns[6])
-        equal("cairn", sql.query("SELECT DISTINCT rolname FROM pg_stat_statements, pg_roles WHERE oid = userid").value)
-        sql.query("CREATE VIEW v AS SELECT FROM pg_stat_user_tables, pg_stat_user_indexes, information_schema.columns")
-
-
-@test
-def definitions_that_release_0_7_cannot_read_need_level_6():
-    path = """'$ ? (@ like_regex "a")'"""
-    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as sql:
-        for statement in (f"CREATE TABLE t (j jsonb, p jsonpath, CHECK (j @? coalesce(p, {path})))",
-                          f"CREATE TABLE t (p jsonpath DEFAULT {path})", f"CREATE VIEW v AS SELECT {path}::jsonpath",
-                          "CREATE VIEW v AS TABLE information_schema.column_privileges"):
-            fails("0A000", lambda: sql.run(statement), "feature level 6")
-        equal("f", sql.query(f"SELECT '1'::jsonb @? {path}").value)

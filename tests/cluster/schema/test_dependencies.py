@@ -1,4 +1,4 @@
-"""Renames and drops of objects that others use: on several nodes, beside other sessions, and at feature level 3."""
+"""Renames and drops of objects that others use: on several nodes, and beside other sessions."""
 from cairntest.check import equal, fails, test
 from cairntest.pgwire import message
 from cairntest.processes import Cluster, until
@@ -63,15 +63,3 @@ def renames_and_cascades_wait_for_a_job():
         sql.run("SET lock_timeout = 50")
         for change in "ALTER SCHEMA s RENAME TO r", "ALTER TYPE s.mood RENAME TO m", "DROP FUNCTION slow CASCADE":
             fails("55P03", lambda: sql.run(change))
-
-
-@test
-def level_3_renames_but_stores_no_new_comments_or_dependencies():
-    with Cluster(nodes=1, flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
-        sql.run(SCHEMA)
-        for target in "INDEX s.t_pkey", "CONSTRAINT t_pkey ON s.t":
-            fails("0A000", lambda: sql.run(f"COMMENT ON {target} IS 'key'"), "feature level")
-        equal(None, sql.query("SELECT pg_get_function_sqlbody('first_a'::regproc)").value)
-        equal("1", sql.query("SELECT count(*) FROM pg_depend WHERE objid = 'first_a'::regproc").value)  # its schema
-        sql.run("ALTER SCHEMA s RENAME TO r; INSERT INTO r.t DEFAULT VALUES")
-        equal("2", sql.query("SELECT sum(a) FROM v").value)

@@ -99,18 +99,6 @@ def other_uses_of_system_columns_are_refused():
 
 
 @test
-def nothing_new_is_stored_at_level_2():
-    with Cluster(nodes=1, flags=["--max-feature-level=2"]) as cluster, cluster[1].connect() as session:
-        session.run("CREATE TABLE t (a int, b text); CREATE INDEX i ON t (b text_pattern_ops)")
-        within(session.query("SELECT pg_get_indexdef('i'::regclass)").value, "(b)")
-        for statement in ["CREATE INDEX ON t USING hash (a)", "CREATE INDEX ON t USING brin (a)",
-                          "CREATE INDEX ON t (a) WITH (fillfactor = 50)", "ALTER INDEX i SET (fillfactor = 50)",
-                          "ALTER TABLE t ADD UNIQUE NULLS NOT DISTINCT (a)", "CREATE MATERIALIZED VIEW m AS TABLE t",
-                          "SELECT ctid FROM t", "CREATE TABLE u (a tid)"]:
-            fails("0A000", lambda: session.run(statement), "cairn cluster upgrade")
-
-
-@test
 def only_a_concurrent_refresh_can_read_the_view_itself():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
         session.run("""CREATE FUNCTION previous() RETURNS int LANGUAGE sql AS 'SELECT 0';

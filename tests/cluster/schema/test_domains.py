@@ -1,4 +1,4 @@
-"""Domains across nodes, their refused forms, and their feature level."""
+"""Domains across nodes, and their refused forms."""
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
 from helpers.statements import error_of, sqlstate_of
@@ -52,13 +52,6 @@ def a_record_that_a_trigger_returns_is_checked_against_the_domains():
             CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()""")
         equal("1", sql.query("INSERT INTO t VALUES (2) RETURNING a").value)
         equal("23514", sqlstate_of(sql.run, "INSERT INTO t VALUES (1)"))
-
-
-@test
-def domains_wait_for_feature_level_6():
-    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as sql:
-        error = error_of(sql.run, "CREATE DOMAIN d int")
-        equal(("0A000", True), (error.sqlstate, "feature level 6" in str(error)), error)
 
 
 @test

@@ -1,4 +1,4 @@
-"""Enum types across nodes, as parameters, and below their feature level."""
+"""Enum types across nodes, and as parameters."""
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
 from helpers.statements import sqlstate_of
@@ -28,11 +28,3 @@ def prepared_statements_follow_an_enum_that_another_node_alters():
         user.run("BEGIN; CREATE TABLE hat (c color)")
         admin.run("DROP TYPE color")
         equal("40001", sqlstate_of(user.run, "COMMIT"))
-
-
-@test
-def enums_and_new_functions_wait_for_feature_level_1():
-    with Cluster(nodes=1, flags=["--max-feature-level=0"]) as cluster, cluster[1].connect() as connection:
-        for statement in ("CREATE TYPE size AS ENUM ('small')", "CREATE TABLE t (s text CHECK (hashtext(s) > 0))",
-                          "CREATE TABLE t (id uuid DEFAULT uuid_generate_v4())"):
-            equal("0A000", sqlstate_of(connection.run, statement), statement)

@@ -187,12 +187,3 @@ def binary_copy_refuses_data_after_its_trailer():
             replies = list(iter(admin.receive, (b"Z", b"I")))
             equal(["22P04"], [pgwire.fields_of(body)["C"] for kind, body in replies if kind == b"E"])
         equal("0", admin.query("SELECT count(*) FROM part").value)
-
-
-@test
-def new_formats_wait_for_feature_level_5():
-    with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as admin:
-        admin.run("CREATE ROLE app; CREATE TABLE t (id int PRIMARY KEY, p int REFERENCES t)")
-        admin.run("ALTER TABLE t DISABLE TRIGGER ALL")
-        equal("0A000", sqlstate_of(admin.run, "GRANT pg_read_all_stats TO app"))
-        equal("0A000", sqlstate_of(admin.run, "ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES t"))

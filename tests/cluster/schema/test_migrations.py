@@ -145,31 +145,17 @@ def a_schema_change_conflicts_with_a_new_dependent():
              ("alter type mood add value 'glad'", "alter table log add m mood"),
              ("drop table t", "alter sequence counter owned by t.v"),
              ("drop schema side", "create table side.u ()")]
-    for flags in [], ["--max-feature-level=2"]:
-        with Cluster(nodes=1, flags=flags) as cluster:
-            sessions = Sessions(cluster.nodes)
-            for change, dependent in races:
-                for first, second in (change, dependent), (dependent, change):
-                    if first == dependent and "alter" in dependent:
-                        continue  # the change would wait, or find the dependent's table changed
-                    play(sessions, f"{first}, and {second}", [
-                        "c: create sequence counter; create type mood as enum ('sad'); create schema side",
-                        f"a: begin isolation level LEVEL; {first}",
-                        f"b: {second}",
-                        "a: commit -> 40001"])
-
-
-@test
-def a_migration_that_has_no_lock_fails_rather_than_lose_a_write():
-    for level in (0, 1):
-        with Cluster(nodes=1, flags=[f"--max-feature-level={level}"]) as cluster:
-            sessions = Sessions(cluster.nodes)
-            for change in ("truncate t", "alter table t add w int; update t set w = v; alter table t drop v",
-                           "alter table t rename to old; create table t as table old; drop table old"):
-                play(sessions, change, [f"a: begin isolation level LEVEL; {change}",
-                                        "b: insert into t values (2, 20) -> INSERT 0 1",
-                                        "a: commit -> 40001",
-                                        "b: select sum(v) from t -> 30"])
+    with Cluster(nodes=1) as cluster:
+        sessions = Sessions(cluster.nodes)
+        for change, dependent in races:
+            for first, second in (change, dependent), (dependent, change):
+                if first == dependent and "alter" in dependent:
+                    continue  # the change would wait, or find the dependent's table changed
+                play(sessions, f"{first}, and {second}", [
+                    "c: create sequence counter; create type mood as enum ('sad'); create schema side",
+                    f"a: begin isolation level LEVEL; {first}",
+                    f"b: {second}",
+                    "a: commit -> 40001"])
 
 
 @slow
@@ -201,22 +187,6 @@ def alter_table_accepts_what_release_0_3_did():
             sql.query("DROP TABLE IF EXISTS t; CREATE TABLE t (id int, v text DEFAULT '5'); INSERT INTO t VALUES (1)")
             sql.query(f"ALTER TABLE t {change}")
             equal(rows, answer(sql, "INSERT INTO t VALUES (2); SELECT * FROM t ORDER BY id"), change)
-
-
-@test
-def a_pattern_that_release_0_3_cannot_compile_is_stored_from_level_2_on():
-    uses = ["CREATE TABLE a (v text CHECK (v ~ P))", "ALTER TABLE t ADD CHECK (v !~* ALL (ARRAY['x', P]))",
-            "ALTER TABLE t ADD g text GENERATED ALWAYS AS (regexp_replace(v, P || 'c', '')) STORED",
-            "ALTER TABLE t ALTER v SET DEFAULT substring(user FROM P)", "CREATE INDEX ON t (regexp_count(v, P))",
-            "CREATE INDEX ON t (v) WHERE v ~ P", "CREATE VIEW w AS SELECT regexp_matches(v, P) FROM t"]
-    for level in 1, 2:
-        with Cluster(nodes=1, flags=[f"--max-feature-level={level}"]) as cluster, cluster[1].connect() as sql:
-            sql.query("CREATE TABLE t (v text DEFAULT '(?<=a*)b'); CREATE TABLE c AS SELECT 'ab' ~ '(?<=a*)b'")
-            for use in uses:
-                for pattern, needed in ("'(?<=a *)b'", 2), ("'(?<=a|cd)b'", 0):
-                    got = answer(sql, "BEGIN; " + use.replace(" P", " " + pattern))
-                    sql.query("ROLLBACK")
-                    equal("0A000" if level < needed else use.split()[0], got.split()[0], use)
 
 
 @soak("CLUSTER_LOCKS_REFERENCE")

@@ -150,60 +150,6 @@ def a_function_finds_overloads_that_are_created_after_it():
 
 
 @test
-def overloads_names_and_new_winners_need_level_7():
-    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as session:
-        session.run("""CREATE FUNCTION f(n int) RETURNS int RETURN n; CREATE FUNCTION pi() RETURNS int RETURN 3;
-            CREATE FUNCTION similarity(text, text) RETURNS int RETURN 7; SET search_path = public, pg_catalog""")
-        for statement in ["CREATE FUNCTION f() RETURNS int RETURN 0", "ALTER FUNCTION public.pi RENAME TO f",
-                          "SELECT f(n => 1)", "SELECT make_interval()",
-                          "CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT f(n := 1)'"]:
-            fails("0A000", lambda: session.run(statement))
-        session.run("""CREATE FUNCTION g(OUT r interval) LANGUAGE plpgsql AS
-            'BEGIN r := make_interval(days => f(1), mins := 1); END'""")
-        equal([("t", "1", "1 day")],
-              session.query("SELECT pi() > 3, similarity('a', 'a'), make_interval(days => 1)").rows)
-
-
-@test
-def no_definition_needs_a_later_level_through_a_body():
-    def function(name, body):
-        return f"CREATE OR REPLACE FUNCTION {name}(x int) RETURNS text IMMUTABLE LANGUAGE sql AS $${body}$$"
-
-    def trigger(body):
-        return f"""CREATE OR REPLACE FUNCTION fired() RETURNS trigger LANGUAGE plpgsql AS
-            $$BEGIN {body}; RETURN NEW; END$$"""
-
-    later, fill = "SELECT array_fill(x, ARRAY[2])::text", "NEW.s := array_fill(NEW.n, ARRAY[2])"
-    with Cluster(nodes=1, flags=["--max-feature-level=6"]) as cluster, cluster[1].connect() as session:
-        session.run(";".join(["CREATE TABLE t (n int, s text)", function("filled", later), function("filled", later),
-                              function("printed", "SELECT ROW(x, x)::text"), function("plain", "SELECT x::text"),
-                              function("nested", "SELECT CASE WHEN x > 0 THEN nested(x - 1) ELSE filled(x) END"),
-                              trigger(fill)]))
-        fire = "CREATE TRIGGER fire BEFORE INSERT ON t FOR EACH ROW"
-        for statement in ["CREATE INDEX ON t (filled(n))", "CREATE INDEX ON t (n) WHERE printed(n) > ''",
-                          "ALTER TABLE t ADD CHECK (nested(n) > '')", "ALTER TABLE t ALTER s SET DEFAULT filled(1)",
-                          "CREATE TABLE u (n int, s text GENERATED ALWAYS AS (filled(n)) STORED)",
-                          "CREATE VIEW v AS SELECT nested(1)", "CREATE FUNCTION f() RETURNS text RETURN filled(1)",
-                          f"{fire} EXECUTE FUNCTION fired()",
-                          f"{function('indirect', 'SELECT plain(x)')}; CREATE VIEW v AS SELECT indirect(1);"
-                          + function("plain", later),
-                          f"{trigger('NULL')}; {fire} EXECUTE FUNCTION fired(); {trigger(fill)}",
-                          f"ALTER TABLE t ADD CHECK (plain(n) > ''); {function('plain', later)}"]:
-            within(str(fails("0A000", lambda: session.run(statement))), "cairn cluster upgrade")
-        session.run(f"{trigger('NEW.s := plain(NEW.n)')}; {fire} EXECUTE FUNCTION fired()")
-        session.run("CREATE INDEX ON t (plain(n)); CREATE TABLE copied AS SELECT filled(1)")
-        equal("4", session.query("INSERT INTO t VALUES (4) RETURNING s").value)
-
-
-@test
-def no_index_needs_a_later_level_through_a_variable():
-    with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as session:
-        session.run("""CREATE TABLE t (n int); CREATE FUNCTION f(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql
-            AS 'DECLARE p point; BEGIN RETURN n; END'""")
-        fails("0A000", lambda: session.run("CREATE INDEX ON t (f(n))"), "level 5")
-
-
-@test
 def no_statement_stores_a_rule_that_cannot_be_read_again():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
         session.run("""CREATE TYPE mood AS ENUM ('a', 'b'); CREATE TABLE t (n int); INSERT INTO t VALUES (1);
@@ -256,14 +202,6 @@ def an_overload_that_takes_the_calls_of_another_owner_gives_a_warning():
             session.notices.clear()
             session.run(f"SET ROLE {role}; CREATE FUNCTION half({arguments}) RETURNS int RETURN 0")
             equal(["WARNING"] * warnings, [notice["S"] for notice in session.notices], arguments)
-
-
-@test
-def built_in_functions_win_until_level_6():
-    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as session:
-        fails("0A000", lambda: session.run(OWN_SQRT))
-        session.run(f"CREATE SCHEMA own; SET search_path = own; {OWN_SQRT}")
-        equal("2", session.query("SELECT sqrt(4)").value)
 
 
 @test

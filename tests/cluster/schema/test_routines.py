@@ -15,14 +15,6 @@ ROUTINES = [
 
 
 @test
-def new_forms_need_level_6():
-    with Cluster(nodes=1, flags=["--max-feature-level=5"]) as cluster, cluster[1].connect() as session:
-        session.run(TABLE)
-        for statement in [*ROUTINES, "CREATE VIEW v AS SELECT 1 FROM t GROUP BY generate_series(1, id)"]:
-            fails("0A000", lambda: session.run(statement))
-
-
-@test
 def routines_follow_changes_on_another_node_and_survive_a_restore():
     backups = temporary_directory()
     with Cluster(nodes=2) as cluster, cluster[1].connect() as session, cluster[2].connect() as other:

@@ -148,12 +148,8 @@ def limits_fail_the_sender_or_disconnect_the_stuck_listener():
 
 
 @test
-def notifications_need_level_3_and_appear_in_no_feed_or_restore():
+def notifications_appear_in_no_feed_or_restore():
     with tempfile.TemporaryDirectory() as backups:
-        with Cluster(nodes=1, flags=["--max-feature-level=2"]) as cluster, cluster[1].connect() as sql:
-            for statement in ("LISTEN c", "NOTIFY c", "SELECT pg_notify('c', '')"):
-                fails("0A000", lambda: sql.run(statement))
-            sql.run("UNLISTEN *; DISCARD ALL")
         with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
             sql.run("CREATE TABLE t (id int PRIMARY KEY)")
             sql.run("CREATE FEED f FOR t")

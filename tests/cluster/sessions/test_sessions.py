@@ -191,15 +191,6 @@ def a_node_that_is_down_is_reported():
 
 
 @test
-def level_0_keeps_ascii_case_mapping_and_asks_no_other_node():
-    with Cluster(flags=["--max-feature-level=0"]) as cluster, cluster[1].connect() as client:
-        equal("CRèME|f", client.query(r"SELECT concat_ws('|', upper('crème'), 'è' ~ '\w')").value)
-        equal("active", activity(client, pid_of(client), "state"))
-        within(client.notices[-1]["M"], "cairn cluster upgrade")
-        fails("0A000", lambda: client.run("SELECT pg_cancel_backend(500001)"))
-
-
-@test
 def a_new_statement_has_the_columns_that_another_node_has_added():
     with Cluster() as cluster, cluster[1].connect() as migrator, cluster[2].connect() as client:
         migrator.query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")

@@ -25,15 +25,13 @@ static void read_fails(struct scene *scene, const char *sqlstate, const char *sq
 }
 
 /* Returns a query that reads the table as it is now. */
-static const char *open_scene(struct scene *scene, uint32_t level) {
+static const char *open_scene(struct scene *scene) {
     scene->thresholds = (struct thresholds){0};
     sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = 1}, 3);
     for (uint64_t node = 1; node <= 3; node++) {
         struct cairn_node_options *options = &scene->cluster.options[node];
         options->retention_ns = RETENTION_NS;
         options->snapshot_hold_ns = SNAPSHOT_HOLD_NS;
-        options->limits_feature_level = true;
-        options->max_feature_level = level;
         options->thresholds = &scene->thresholds;
     }
     sim_cluster_form(&scene->cluster);
@@ -62,7 +60,7 @@ static void write_and_wait(struct scene *scene, const char *sql, uint64_t wait_n
 
 TEST("1", 0, a_read_only_transaction_outlasts_the_retention_but_not_its_limit) {
     struct scene scene;
-    const char *query = open_scene(&scene, 1);
+    const char *query = open_scene(&scene);
     read_ok(&scene, "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT v FROM t");
     write_and_wait(&scene, "UPDATE t SET v = 1", SNAPSHOT_HOLD_NS - 5 * RETENTION_NS);
     assert_string_equal("0\n", read_ok(&scene, "SELECT v FROM t"));
@@ -75,7 +73,7 @@ TEST("1", 0, a_read_only_transaction_outlasts_the_retention_but_not_its_limit) {
 
 TEST("1", 0, a_cursor_at_read_committed_keeps_its_snapshot_while_other_statements_run) {
     struct scene scene;
-    open_scene(&scene, 1);
+    open_scene(&scene);
     read_ok(&scene, "CREATE TABLE u AS SELECT generate_series(1, 2) id");
     read_ok(&scene, "BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY");
     read_ok(&scene, "DECLARE c CURSOR FOR SELECT id FROM u UNION ALL SELECT v FROM t; FETCH c");
@@ -88,7 +86,7 @@ TEST("1", 0, a_cursor_at_read_committed_keeps_its_snapshot_while_other_statement
 
 TEST("1", 0, the_hold_of_a_crashed_node_expires) {
     struct scene scene;
-    const char *query = open_scene(&scene, 1);
+    const char *query = open_scene(&scene);
     read_ok(&scene, "BEGIN READ ONLY; SELECT v FROM t");
     write_and_wait(&scene, "UPDATE t SET v = 1", 5 * RETENTION_NS);
     sim_crash(scene.cluster.sim, 2, LOSE_SOME);
@@ -100,7 +98,7 @@ TEST("1", 0, the_hold_of_a_crashed_node_expires) {
 
 TEST("1", 0, a_hold_keeps_a_dropped_table_until_it_is_released) {
     struct scene scene;
-    const char *query = open_scene(&scene, 1);
+    const char *query = open_scene(&scene);
     read_ok(&scene, "CREATE FEED f FOR t");
     write_and_wait(&scene, "DROP TABLE t", 20 * RETENTION_NS);
     assert_string_equal("0\n", read_ok(&scene, query));
@@ -111,26 +109,13 @@ TEST("1", 0, a_hold_keeps_a_dropped_table_until_it_is_released) {
 
 TEST("1", 0, a_feed_that_is_not_acknowledged_within_its_ttl_fails) {
     struct scene scene;
-    open_scene(&scene, 1);
+    open_scene(&scene);
     read_ok(&scene, "CREATE FEED f FOR t WITH (ttl = '20s')");
     write_and_wait(&scene, "DELETE FROM t", 15 * NS_PER_S);
     assert_non_null(strstr(read_ok(&scene, "READ FEED f"), "\"row\":null"));
     sim_run(scene.cluster.sim, 10 * NS_PER_S);
     assert_non_null(strstr(read_ok(&scene, "SHOW HOLDS"), "|expired"));
     read_fails(&scene, "72000", "READ FEED f");
-    close_scene(&scene);
-}
-
-TEST("1", 0, feature_level_0_has_historical_reads_but_neither_holds_nor_feeds) {
-    struct scene scene;
-    const char *query = open_scene(&scene, 0);
-    read_fails(&scene, "0A000", "READ FEED FOR t");
-    read_fails(&scene, "0A000", "CREATE FEED f FOR t");
-    write_and_wait(&scene, "UPDATE t SET v = 1", NS_PER_MS);
-    assert_string_equal("0\n", read_ok(&scene, query));
-    read_ok(&scene, "BEGIN READ ONLY; SELECT v FROM t");
-    write_and_wait(&scene, "UPDATE t SET v = 2", 5 * RETENTION_NS);
-    read_fails(&scene, "40001", "SELECT v FROM t");
     close_scene(&scene);
 }
 
@@ -149,7 +134,7 @@ static const char *query_of_now(struct scene *scene) {
 
 TEST("1", 0, a_large_range_is_collected_behind_a_hold_that_trails_the_retention) {
     struct scene scene;
-    open_scene(&scene, 1);
+    open_scene(&scene);
     scene.thresholds.values[THRESHOLD_SMALL_RANGE_KEYS] = 4;
     read_ok(&scene, "INSERT INTO t SELECT generate_series(2, 20), 0");
     keep_writing(&scene, 2 * RETENTION_NS);

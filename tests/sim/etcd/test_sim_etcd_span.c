@@ -76,19 +76,6 @@ static void isolate(uint64_t node) {
         if (other != node) sim_cut(cluster.sim, node, other, true);
 }
 
-TEST("1", 0, at_feature_level_0_calls_are_refused_and_change_nothing) {
-    prepare();
-    cluster.options[3].limits_feature_level = true;
-    sim_cluster_form(&cluster);
-    assert_false(put(1, "a", 0));
-    assert_int_equal(GRPC_FAILED_PRECONDITION, last_call->code);
-    assert_non_null(strstr(last_call->text, "cairn cluster upgrade"));
-    assert_null(call_node(1, "Watch/Watch", NULL));
-    sim_run(cluster.sim, NS_PER_S);
-    assert_int_equal(0, etcd_range(1)->descriptor->end.len);
-    finish();
-}
-
 static void note_status(struct kv_call *call, enum status status, struct slice reply,
                         const struct error *error) {
     (void)reply, (void)error;

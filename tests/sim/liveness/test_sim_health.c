@@ -41,16 +41,12 @@ static void form(void) {
     other = follower % NODES + 1;
 }
 
-static void start_at_level(uint32_t level) {
+static void start(void) {
     TEST_LIMIT(120000);
     chaos = (struct chaos){0};
     sim_cluster_prepare(&chaos.cluster, &(struct sim_options){.seed = 1}, NODES);
-    for (uint64_t node = 1; node <= NODES; node++)
-        chaos.cluster.options[node].max_feature_level = level;
     form();
 }
-
-static void start(void) { start_at_level(FEATURE_LEVEL_MAX); }
 
 static void finish(void) {
     sim_cluster_check(&chaos.cluster);
@@ -176,8 +172,8 @@ static bool answers_but_is_stuck(void *arg) {
 }
 
 /* Nobody asks the follower whether it is ready, and it answers whenever it has reconnected. */
-static void expect_no_spare_while_stuck(uint32_t level) {
-    start_at_level(level);
+TEST("2", 0, a_follower_that_takes_no_entries_is_no_spare) {
+    start();
     assert_int_equal(1, observer_read(&observer, leader, "/metrics", "\ncairn_nodes_may_fail "));
     set_mtu(follower, MTU_BYTES, 0);
     commit(leader, "UPDATE seen SET v = repeat('y', 4000)");
@@ -192,11 +188,6 @@ static void expect_no_spare_while_stuck(uint32_t level) {
     sim_run(sim, 5 * NS_PER_S);
     assert_int_equal(1, may_fail(leader));
     finish();
-}
-
-TEST("2", 0, a_follower_that_takes_no_entries_is_no_spare) {
-    expect_no_spare_while_stuck(FEATURE_LEVEL_2);
-    expect_no_spare_while_stuck(FEATURE_LEVEL_MAX);
 }
 
 TEST("2", 0, two_followers_that_cannot_reach_each_other_leave_no_spare) {

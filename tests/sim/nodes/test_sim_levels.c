@@ -5,6 +5,8 @@
 #include "sim_client.h"
 
 enum { FOUNDERS = 3 };
+/* The nodes have a lowest level below that of the product, so that there are two. */
+enum { OLD = FEATURE_LEVEL_MAX - 1, NEW = FEATURE_LEVEL_MAX };
 #define SETTLE_NS (8 * NS_PER_S) /* more than two fetches of the registry */
 
 static struct cairn_node *node_at(struct sim_cluster *cluster, uint64_t machine) {
@@ -26,7 +28,7 @@ static void expect_level(struct sim_cluster *cluster, uint32_t level) {
 static enum status boot(struct sim_cluster *cluster, uint64_t machine, uint32_t level) {
     struct error error;
     sim_crash(cluster->sim, machine, LOSE_ALL_UNSYNCED);
-    cluster->options[machine].limits_feature_level = true;
+    cluster->options[machine].min_feature_level = OLD;
     cluster->options[machine].max_feature_level = level;
     TRY(sim_start(cluster->sim, machine, &error));
     sim_run(cluster->sim, SETTLE_NS);
@@ -38,13 +40,15 @@ static void prepare_machines(struct sim_cluster *cluster, uint64_t seed) {
     sim_cluster_prepare(cluster, &(struct sim_options){.seed = seed}, FOUNDERS);
 }
 
-/* Every node supports level 1, but one did not when the cluster was bootstrapped. */
-static void start_at_level_0(struct sim_cluster *cluster, uint64_t seed) {
+/* Every node supports the new level, but one did not when the cluster was bootstrapped. */
+static void start_at_old_level(struct sim_cluster *cluster, uint64_t seed) {
     prepare_machines(cluster, seed);
-    cluster->options[3].limits_feature_level = true;
+    for (uint64_t machine = 1; machine <= FOUNDERS; machine++)
+        cluster->options[machine].min_feature_level = OLD;
+    cluster->options[3].max_feature_level = OLD;
     sim_cluster_form(cluster);
-    assert_ok(boot(cluster, 3, 1), NULL);
-    expect_level(cluster, 0);
+    assert_ok(boot(cluster, 3, NEW), NULL);
+    expect_level(cluster, OLD);
 }
 
 static void on_reply(void *arg, enum status status, struct slice reply, const struct error *error) {
@@ -71,7 +75,7 @@ static enum status prepare(struct sim_cluster *cluster, uint64_t machine, uint64
     Cairn__LevelPrepare request = CAIRN__LEVEL_PREPARE__INIT;
     request.cluster_id = node_at(cluster, machine)->rpc.self.cluster_id;
     request.node_id = node_id;
-    request.feature_level = 1;
+    request.feature_level = NEW;
     return call(cluster, machine, METHOD_LEVEL_PREPARE, &request.base);
 }
 
@@ -84,7 +88,7 @@ static void prepare_founders(struct sim_cluster *cluster) {
 static enum status commit(struct sim_cluster *cluster, uint64_t joined) {
     Cairn__NodeSetLevel request = CAIRN__NODE_SET_LEVEL__INIT;
     uint64_t prepared[] = {1, 2, 3, joined};
-    request.feature_level = 1;
+    request.feature_level = NEW;
     request.prepared = prepared;
     request.n_prepared = joined != 0 ? FOUNDERS + 1 : FOUNDERS;
     return call(cluster, 2, METHOD_LEVEL_COMMIT, &request.base);
@@ -96,13 +100,13 @@ TEST("1", 0, a_new_cluster_has_the_highest_level_and_admits_only_nodes_that_supp
     struct sim_cluster cluster;
     prepare_machines(&cluster, 1);
     sim_cluster_form(&cluster);
-    expect_level(&cluster, FEATURE_LEVEL_MAX);
+    expect_level(&cluster, NEW);
     uint64_t joiner = sim_cluster_add(&cluster);
-    assert_ok(boot(&cluster, joiner, 0), NULL);
+    assert_ok(boot(&cluster, joiner, OLD), NULL);
     assert_false(sim_is_up(cluster.sim, joiner));
     assert_null(node_roster_find(node_at(&cluster, 1)->roster, joiner));
-    assert_ok(boot(&cluster, joiner, FEATURE_LEVEL_MAX), NULL);
-    assert_int_equal(FEATURE_LEVEL_MAX, active_level(&cluster, joiner));
+    assert_ok(boot(&cluster, joiner, NEW), NULL);
+    assert_int_equal(NEW, active_level(&cluster, joiner));
     sim_cluster_stop(&cluster);
 }
 
@@ -110,11 +114,11 @@ TEST("1", 0, the_handshake_refuses_a_member_below_the_active_level_but_no_client
     struct sim_cluster cluster;
     prepare_machines(&cluster, 2);
     sim_cluster_form(&cluster);
-    expect_level(&cluster, FEATURE_LEVEL_MAX);
+    expect_level(&cluster, NEW);
     const struct rpc_context *rpc = &node_at(&cluster, 1)->rpc;
     struct rpc_identity member = node_at(&cluster, 2)->rpc.self, client = {0};
     struct error error;
-    member.feature_level = 0;
+    member.feature_level = OLD;
     assert_int_equal(STATUS_UNSUPPORTED, rpc->check(rpc->check_arg, &member, &error));
     assert_ok(rpc->check(rpc->check_arg, &client, &error), &error);
     sim_cluster_stop(&cluster);
@@ -122,58 +126,90 @@ TEST("1", 0, the_handshake_refuses_a_member_below_the_active_level_but_no_client
 
 TEST("1", 0, a_node_can_be_rolled_back_until_it_is_prepared) {
     struct sim_cluster cluster;
-    start_at_level_0(&cluster, 3);
+    start_at_old_level(&cluster, 3);
     assert_int_equal(STATUS_INVALID, prepare(&cluster, 1, 2));
-    assert_ok(boot(&cluster, 1, 0), NULL);
+    assert_ok(boot(&cluster, 1, OLD), NULL);
     assert_int_equal(STATUS_INVALID, prepare(&cluster, 1, 1));
     assert_ok(prepare(&cluster, 2, 2), NULL);
-    expect_level(&cluster, 0);
-    assert_int_equal(STATUS_IO, boot(&cluster, 2, 0));
+    expect_level(&cluster, OLD);
+    assert_int_equal(STATUS_IO, boot(&cluster, 2, OLD));
     sim_cluster_stop(&cluster);
 }
 
 TEST("1", 0, an_upgrade_can_be_repeated_after_every_node_crashed_between_its_steps) {
     struct sim_cluster cluster;
-    start_at_level_0(&cluster, 4);
-    for (uint32_t level = 0; level <= 1; level++) {
+    start_at_old_level(&cluster, 4);
+    for (uint32_t level = OLD; level <= NEW; level++) {
         prepare_founders(&cluster);
         for (uint64_t machine = 1; machine <= FOUNDERS; machine++)
             sim_crash(cluster.sim, machine, LOSE_ALL_UNSYNCED);
         for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
-            assert_ok(boot(&cluster, machine, 1), NULL);
+            assert_ok(boot(&cluster, machine, NEW), NULL);
             assert_int_equal(level, active_level(&cluster, machine));
         }
         prepare_founders(&cluster);
         assert_ok(commit(&cluster, 0), NULL);
-        expect_level(&cluster, 1);
+        expect_level(&cluster, NEW);
     }
     sim_cluster_stop(&cluster);
 }
 
 TEST("1", 0, a_node_that_joins_between_the_steps_holds_up_the_commit_until_it_is_prepared) {
     struct sim_cluster cluster;
-    start_at_level_0(&cluster, 5);
+    start_at_old_level(&cluster, 5);
     prepare_founders(&cluster);
     uint64_t joiner = sim_cluster_add(&cluster);
-    assert_ok(boot(&cluster, joiner, 0), NULL);
+    assert_ok(boot(&cluster, joiner, OLD), NULL);
     assert_int_equal(STATUS_INVALID, commit(&cluster, 0));
-    expect_level(&cluster, 0);
-    assert_ok(boot(&cluster, joiner, 1), NULL);
+    expect_level(&cluster, OLD);
+    assert_ok(boot(&cluster, joiner, NEW), NULL);
     assert_ok(prepare(&cluster, joiner, joiner), NULL);
     assert_ok(commit(&cluster, joiner), NULL);
-    expect_level(&cluster, 1);
-    assert_int_equal(1, active_level(&cluster, joiner));
+    expect_level(&cluster, NEW);
+    assert_int_equal(NEW, active_level(&cluster, joiner));
     sim_cluster_stop(&cluster);
 }
 
 TEST("1", 0, a_prepared_node_that_was_down_at_the_commit_learns_the_level) {
     struct sim_cluster cluster;
-    start_at_level_0(&cluster, 6);
+    start_at_old_level(&cluster, 6);
     prepare_founders(&cluster);
     sim_crash(cluster.sim, 3, LOSE_ALL_UNSYNCED);
     sim_run(cluster.sim, SETTLE_NS);
     assert_ok(commit(&cluster, 0), NULL);
-    assert_ok(boot(&cluster, 3, 1), NULL);
-    expect_level(&cluster, 1);
+    assert_ok(boot(&cluster, 3, NEW), NULL);
+    expect_level(&cluster, NEW);
+    sim_cluster_stop(&cluster);
+}
+
+/* ---- the lowest level ----------------------------------------------------------------------- */
+
+/* Starts a machine with a binary that has no level below the new one. */
+static void boot_without_old_level(struct sim_cluster *cluster, uint64_t machine) {
+    struct error error;
+    sim_crash(cluster->sim, machine, LOSE_ALL_UNSYNCED);
+    cluster->options[machine].min_feature_level = NEW;
+    assert_ok(sim_start(cluster->sim, machine, &error), &error);
+}
+
+TEST("1", 0, an_old_directory_is_raised_durably_when_it_opens_and_the_others_follow) {
+    struct sim_cluster cluster;
+    start_at_old_level(&cluster, 7);
+    boot_without_old_level(&cluster, 1);
+    assert_int_equal(NEW, active_level(&cluster, 1));
+    assert_int_equal(STATUS_IO, boot(&cluster, 1, OLD));
+    assert_ok(boot(&cluster, 1, NEW), NULL);
+    expect_level(&cluster, NEW);
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, a_node_that_joins_raises_the_cluster_to_its_lowest_level) {
+    struct sim_cluster cluster;
+    start_at_old_level(&cluster, 8);
+    uint64_t joiner = sim_cluster_add(&cluster);
+    boot_without_old_level(&cluster, joiner);
+    sim_run(cluster.sim, SETTLE_NS);
+    expect_level(&cluster, NEW);
+    assert_int_equal(NEW, active_level(&cluster, joiner));
     sim_cluster_stop(&cluster);
 }

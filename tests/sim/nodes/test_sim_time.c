@@ -266,20 +266,6 @@ TEST("1", 0, a_single_node_ignores_a_step_beyond_the_end_of_timestamps) {
     end(scene);
 }
 
-TEST("1", 0, below_level_2_times_are_refused_while_timestamps_are_ahead) {
-    struct scene *scene = prepare(1, 1);
-    scene->cluster.options[1].limits_feature_level = true;
-    scene->cluster.options[1].max_feature_level = 1;
-    write_rows(form(scene), 1);
-    set_clocks(scene, 1, DAY_NS);
-    write_rows(scene, 1);
-    set_clocks(scene, 1, 0);
-    write_rows(scene, 1);
-    assert_int_equal(REFUSED, count_at(scene, 1, 2, false));
-    assert_int_equal(0, cluster_time_steps(tickets_of(scene, 1))->count);
-    end(scene);
-}
-
 /* ---- sweeps ---------------------------------------------------------------------------------- */
 
 TEST("1", 0, an_open_bulk_load_survives_clocks_that_are_two_days_ahead) {

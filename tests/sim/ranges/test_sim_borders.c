@@ -39,13 +39,12 @@ static void let_lead(struct scene *scene, uint64_t heir, uint64_t id) {
 }
 
 /* retention_ns: of old versions; 0: as usual. */
-static void open_scene_with(struct scene *scene, uint64_t retention_ns, bool level_0) {
+static void open_scene_with(struct scene *scene, uint64_t retention_ns) {
     sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = 1}, NODES);
     for (uint64_t node = 1; node <= NODES; node++) {
         scene->cluster.options[node].leaders_apart = true;
         scene->cluster.options[node].range_size_bytes = 0;
         scene->cluster.options[node].retention_ns = retention_ns;
-        scene->cluster.options[node].limits_feature_level = level_0;
     }
     sim_cluster_form(&scene->cluster);
     sim_client_init(&scene->reader, &scene->cluster);
@@ -58,11 +57,7 @@ static void open_scene_with(struct scene *scene, uint64_t retention_ns, bool lev
     let_lead(scene, 2, RIGHT);
 }
 
-static void open_scene(struct scene *scene) { open_scene_with(scene, 0, false); }
-
-/* At feature level 0 an UPDATE locks missing keys, and an INSERT takes no lock that would postpone
- * a merge. */
-static void open_scene_at_level_0(struct scene *scene) { open_scene_with(scene, 0, true); }
+static void open_scene(struct scene *scene) { open_scene_with(scene, 0); }
 
 static void close_scene(struct scene *scene) {
     sim_client_deinit(&scene->reader);
@@ -206,11 +201,11 @@ TEST("1", 0, a_leader_that_is_handing_over_leaves_new_locks_to_its_heir) {
     close_scene(&scene);
 }
 
-TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_takes_no_part_in_it) {
+TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_it_does_not_write) {
     struct scene scene;
-    open_scene_at_level_0(&scene);
+    open_scene(&scene);
     expect(&scene.writer, 3, "", "BEGIN ISOLATION LEVEL READ COMMITTED");
-    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 300"); /* there is no such row */
+    expect(&scene.writer, 3, "200\n", "SELECT id FROM t WHERE id = 200 FOR KEY SHARE");
     expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 1");
     assert_int_equal(1, store_status(range_at(&scene, 2, RIGHT)->store).locks);
     expect(&scene.writer, 3, "", "COMMIT");
@@ -246,12 +241,21 @@ static void expect_failure(struct sim_client *client, const char *sqlstate, cons
     assert_string_equal(sqlstate, client->sqlstate);
 }
 
+/* A lock would postpone the merge. An INSERT takes none once its transaction has used up
+ * TXN_RESERVED_KEYS_MAX. */
+static void insert_on_both_sides(struct scene *scene, uint64_t node) {
+    expect(&scene->writer, node, "", "SAVEPOINT s");
+    expect(&scene->writer, node, "", "INSERT INTO t SELECT generate_series(1001, 11000)");
+    expect(&scene->writer, node, "", "ROLLBACK TO s");
+    expect(&scene->writer, node, "", "INSERT INTO t VALUES (2, 1), (201, 1)");
+}
+
 TEST("1", 0, a_transaction_that_began_before_a_merge_commits_after_it) {
     struct scene scene;
-    open_scene_at_level_0(&scene);
+    open_scene(&scene);
     expect(&scene.writer, 3, "", "BEGIN");
     expect(&scene.writer, 3, "0\n0\n", "SELECT v FROM t");
-    expect(&scene.writer, 3, "", "INSERT INTO t VALUES (2, 1), (201, 1)");
+    insert_on_both_sides(&scene, 3);
     assert_status(STATUS_OK, merge(&scene));
     expect(&scene.writer, 3, "", "COMMIT");
     expect(&scene.reader, 2, "1\n2\n200\n201\n", "SELECT id FROM t ORDER BY id");
@@ -274,8 +278,8 @@ TEST("1", 0, a_write_in_the_right_range_before_a_merge_conflicts_with_a_commit_a
 
 TEST("1", 0, a_fence_that_only_the_right_range_had_stops_a_commit_after_the_merge) {
     struct scene scene;
-    open_scene_at_level_0(&scene);
-    expect(&scene.writer, 3, "", "CREATE TABLE u (id INT PRIMARY KEY, v INT)");
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "CREATE TABLE u (id INT, v INT)"); /* no key to lock */
     expect(&scene.reader, 3, "", "BEGIN");
     expect(&scene.reader, 3, "", "INSERT INTO u VALUES (1, -1)");
     expect(&scene.writer, 2, "", "ALTER TABLE u ADD CHECK (v > 0)");
@@ -286,7 +290,7 @@ TEST("1", 0, a_fence_that_only_the_right_range_had_stops_a_commit_after_the_merg
 
 TEST("1", 0, a_snapshot_whose_versions_the_right_range_has_collected_fails_after_the_merge) {
     struct scene scene;
-    open_scene_with(&scene, NS_PER_S, false);
+    open_scene_with(&scene, NS_PER_S);
     expect(&scene.reader, 3, "", "BEGIN");
     expect(&scene.reader, 3, "0\n", "SELECT v FROM t WHERE id = 1");
     expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 200");
@@ -314,9 +318,9 @@ static bool is_frozen(void *scene) {
 /* The merge waits for the commit, which is prepared on the left, and the commit for the thaw. */
 TEST("1", 0, a_merge_soon_gives_way_to_a_commit_that_it_has_cut_in_two) {
     struct scene scene;
-    open_scene_at_level_0(&scene);
+    open_scene(&scene);
     expect(&scene.writer, 1, "", "BEGIN");
-    expect(&scene.writer, 1, "", "INSERT INTO t VALUES (2, 1), (201, 1)");
+    insert_on_both_sides(&scene, 1);
     begin_merge(&scene);
     assert_true(sim_run_until(scene.cluster.sim, is_frozen, &scene, NS_PER_S));
     assert_int_equal(SIM_OK, sim_client_run(&scene.writer, 1, "COMMIT", NS_PER_S));

@@ -9,7 +9,7 @@
  *  3. METHOD_CHECKSUM with that index to every replica, until each is `done`. A follower applies up
  *     to the index, takes a snapshot and resumes. The snapshots are read on LANE_SCAN.
  *
- * Nothing is written, so this works on a full disk and at every feature level.
+ * Nothing is written, so this works on a full disk.
  *
  * Invariants
  *  1. No transaction is undecided at the index. Otherwise a present or former leader might have

@@ -5,8 +5,8 @@
  * broken link to a live one therefore transfers its leaderships to members that it does reach.
  *
  * Nodes that share a group tell a broken link from a dead node within two seconds
- * (replica_links.h). The others, and all below feature level 3, take about ten: the connection must
- * time out while gossip, which probes through third nodes, finds the node alive.
+ * (replica_links.h). The others take about ten: the connection must time out while gossip, which
+ * probes through third nodes, finds the node alive.
  *
  * Links to gateway nodes are ignored: a gateway has no replica that could fall behind, and its
  * clients can use another node.

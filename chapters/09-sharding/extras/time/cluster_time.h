@@ -16,8 +16,7 @@
  *  1. The oracle issues no timestamp before its node knows the cluster's time.
  *  2. Timestamps follow a step only after it is committed.
  *
- * The order of timestamps depends on none of this. Below feature level 2 nothing is sent or stored,
- * and every node trusts its own wall clock. On the loop; nothing suspends. */
+ * The order of timestamps depends on none of this. On the loop; nothing suspends. */
 #ifndef CAIRN_CLUSTER_TIME_H
 #define CAIRN_CLUSTER_TIME_H
 
