@@ -247,8 +247,10 @@ def block_next(page, _):
     if not following:
         raise Trouble("no page follows this one")
     lines = [f"**Next: {link_to(Page(following), page)}.**"]
-    if route.ends_chapter(page.path) and page.chapter != "00-start":
-        number = page.chapter[:2]
+    number = (page.chapter or "")[:2]
+    if page.path == route.lessons()[-1]:  # its transcripts run the learner's code
+        lines[:0] = [f"    make test CH={number}   # this layer's tests", ""]
+    elif route.ends_chapter(page.path) and number != "00":
         run = f"make run CH={number} {'PLAIN=1 ' if number == '02' else ''}MINE=1"  # 02 links only its plain module
         lines[:0] = ["Now run it on your own code, and test the layer:", "",
                      f"    {run}   # the database so far, on your code; `mine` shows what ran",
