@@ -15,6 +15,19 @@ TEST("7", 0, a_message_that_no_peer_would_send_is_refused) {
     fixture_free(&f);
 }
 
+TEST("3", 3, a_malformed_append_is_invalid) {
+    struct fixture f = fixture_plain(3, 2, 0, "1", 0);
+    struct raft_message gap = {.type = RAFT_MESSAGE_APPEND, .from = 2, .term = 2, .first_index = 5};
+    if (fixture_receive(&f, gap) != STATUS_INVALID)
+        fail_msg(
+            "an append follows entry 0 but starts at entry 5, and is not refused as malformed");
+    /* This one holds an entry of a later term than its own. */
+    assert_status(STATUS_INVALID, fixture_append(&f, 2, 1, 1, "3", 0));
+    assert_log(&f, "1");
+    assert_int_equal(0, raft_status(f.raft).leader);
+    fixture_free(&f);
+}
+
 static bool is_credible(const struct fixture *f, struct raft_message message) {
     return raft_credible(f->raft, &message);
 }
