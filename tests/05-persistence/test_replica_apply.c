@@ -12,10 +12,24 @@ static struct replica_bench bench;
 static struct replica *replica;
 static size_t answered;
 static size_t batch_entries, batch_entries_max;
+static bool checks_order;
+
+/* A large batch reaches the engine in several parts, so the order of its writes matters. */
+static void check_no_applied_index_covers(const struct write_batch *batch, uint64_t index) {
+    struct slice rest = write_batch_encoded(batch);
+    for (struct write_op op; write_batch_next(&rest, &op);) {
+        struct reader value = reader_of(op.value);
+        if (!slice_equal(op.key, SLICE_LITERAL("key")) && get_u64le(&value) >= index)
+            fail_msg("The batch had an applied index that covers entry %d before it had that "
+                     "entry. A crash between two parts of a large batch would skip the entry.",
+                     (int)index);
+    }
+}
 
 static enum status apply(void *self, const struct applied_entry *entry, struct write_batch *batch,
                          struct error *error) {
     (void)self, (void)error;
+    if (checks_order) check_no_applied_index_covers(batch, entry->index);
     write_batch_put(batch, SLICE_LITERAL("key"), entry->payload);
     if (++batch_entries > batch_entries_max) batch_entries_max = batch_entries;
     return STATUS_OK;
@@ -82,13 +96,19 @@ static void commit_entries(size_t count, size_t size_bytes) {
     mem_free(proposals);
 }
 
+TEST("3", 2, the_applied_index_follows_the_entries_that_it_covers) {
+    open_group();
+    checks_order = true;
+    commit_entries(3, 1);
+    bench_close(&bench);
+}
+
 TEST("3", 0, a_turn_stops_applying_when_its_batch_is_over_the_byte_limit) {
     open_group();
     commit_entries(4, 200000);
     if (batch_entries_max > 1)
-        fail_msg(
-            "One iteration applied %zu entries, although each is larger than APPLY_BYTES_PER_TURN.",
-            batch_entries_max);
+        fail_msg("One batch got %zu large entries, although it was full after the first.",
+                 batch_entries_max);
     bench_close(&bench);
 }
 
@@ -96,7 +116,7 @@ TEST("3", 0, a_turn_applies_no_more_entries_than_its_limit) {
     open_group();
     commit_entries(1100, 1);
     if (batch_entries_max > 1024)
-        fail_msg("One iteration applied %zu entries; the limit is 1,024.", batch_entries_max);
+        fail_msg("One batch got %zu entries, although it was full after 1,024.", batch_entries_max);
     bench_close(&bench);
 }
 
@@ -122,9 +142,9 @@ TEST("3", 0, all_groups_share_the_limit_of_a_turn) {
     bench_until(&bench, all_applied, replica);
     bench_until(&bench, all_applied, other);
     if (batch_entries_max > 1024)
-        fail_msg("One iteration applied %zu entries of two groups; the limit is 1,024 for all "
-                 "groups together. Is *entries kept up to date?",
-                 batch_entries_max);
+        fail_msg(
+            "One batch got %zu entries, although it was full after 1,024, for all groups together.",
+            batch_entries_max);
     bench_close(&bench);
 }
 
@@ -198,7 +218,7 @@ TEST("3", 0, a_read_waits_for_an_entry_that_is_committed_but_not_applied) {
 static enum status refuse_write(struct engine *engine, const struct write_batch *batch,
                                 struct error *error) {
     (void)engine, (void)batch, (void)error;
-    fail_msg("A group had only a read to release and nothing to apply, but wrote to the engine.");
+    fail_msg("There was no entry to apply, but the batch was changed and written to the engine.");
     return STATUS_IO;
 }
 
@@ -300,6 +320,9 @@ TEST("3", 3, what_was_applied_during_a_flush_is_not_flushed) {
     slow.persisted_get = flushed_first_entry;
     bench.engine->ops = &slow;
     flush_engine();
+    if (log_store_group(bench.log, 1)->log_start_index > 1)
+        fail_msg("Entry 2 is applied, but the engine has flushed only entry 1. The log has "
+                 "discarded entry 2, so a crash would lose it.");
     if (!env_file_exists(bench.env, path))
         fail_msg("The engine has flushed only entry 1, but the file of the snapshot up to entry 2 "
                  "was removed. A crash would need it.");

@@ -62,16 +62,14 @@ static enum status apply(void *self, const struct applied_entry *entry, struct w
     struct group *group = self;
     (void)error;
     assert_holds(2, entry->index == group->applied + 1,
-                 "collect applies entry %" PRIu64 " after entry %" PRIu64, entry->index,
-                 group->applied);
+                 "entry %" PRIu64 " is applied after entry %" PRIu64, entry->index, group->applied);
     assert_holds(2, entry->index <= group->commit && entry->index <= group->durable,
-                 "collect applies entry %" PRIu64 ", but may_apply_to is lower", entry->index);
+                 "entry %" PRIu64 " is applied before it is %s", entry->index,
+                 entry->index > group->commit ? "committed" : "durable in this node's log");
     assert_holds(0, ++node.turn_entries <= TURN_ENTRIES,
-                 "collect applies more than 1,024 entries of all groups in one iteration");
+                 "an entry is added to a batch that is full: it has 1,024 entries");
     assert_holds(0, !node.turn_is_full,
-                 "collect applies an entry of group %" PRIu64 " after one has taken the batch "
-                 "beyond APPLY_BYTES_PER_TURN: *entries must be 0 then",
-                 group->id);
+                 "an entry is added to a batch that is full: it has more than 128 KiB");
     group->applied++;
     if (entry->payload.len > 0) write_batch_put(batch, SLICE_LITERAL("key"), entry->payload);
     node.turn_is_full = batch->bytes.len > TURN_BYTES;

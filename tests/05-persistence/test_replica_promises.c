@@ -427,6 +427,22 @@ TEST("3", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
     bench_close(&witness.bench);
 }
 
+TEST("3", 0, a_durable_entry_is_not_applied_before_it_is_committed) {
+    struct witness witness = {0};
+    witness_open(&witness, 1);
+    append(&witness, 1);
+    append_entry(&witness, 1, 2, 1, SLICE_LITERAL("slate"));
+    bench_sync(&witness.bench);
+    commit_up_to(&witness, 1, 1, 1);
+    replica_turn_raft(witness.bench.set);
+    bench_turn_apply(&witness.bench);
+    if (witness.applied_index > 1)
+        fail_msg("Entry 2 is durable here, but was applied before it was committed. A new leader "
+                 "may still replace it, and the engine cannot undo it.");
+    assert_int_equal(1, witness.applied_index);
+    bench_close(&witness.bench);
+}
+
 static bool second_is_applied(void *arg) { return ((struct witness *)arg)->applied_index == 2; }
 
 static bool flush_has_ended(void *arg) { return ((struct replica_set *)arg)->flush == NULL; }

@@ -115,7 +115,7 @@ static struct replica *take_due(struct replica_set *set) {
 static void apply_entry(struct replica *replica, uint64_t index, struct buf *scratch) {
     struct replica_set *set = replica->set;
     struct raft_entry entry;
-    if (!raft_entry_at(replica->raft, index, &entry)) assert(false);
+    if (!raft_entry_at(replica->raft, index, &entry)) assert(!"the log has no such entry");
     if (entry.type == RAFT_ENTRY_NORMAL ||
         (entry.type == RAFT_ENTRY_CONFIGURATION && entry.size_bytes > 0)) {
         bool own = replica->proposals != NULL && replica->proposals->index <= index &&
@@ -137,18 +137,46 @@ static void apply_entry(struct replica *replica, uint64_t index, struct buf *scr
     counter_add(set->applied_entries, 1);
 }
 
+/* One group's view of the turn's write batch. */
+struct apply_batch {
+    struct replica *replica;
+    int *entries_left; /* of the turn's budget, which all groups share */
+    struct buf scratch;
+};
+
+static bool batch_is_full(const struct apply_batch *batch) { return *batch->entries_left <= 0; }
+
+static void batch_add_entry(struct apply_batch *batch, uint64_t index) {
+    struct replica *replica = batch->replica;
+    assert(index == replica->collected + 1 && "entries are applied in order, and only once");
+    apply_entry(replica, index, &batch->scratch);
+    (*batch->entries_left)--;
+    if (replica->set->batch->bytes.len > APPLY_BYTES_PER_TURN) *batch->entries_left = 0;
+}
+
+static void batch_add_applied_index(struct apply_batch *batch, uint64_t index) {
+    struct replica *replica = batch->replica;
+    replica_write_applied(replica, index, replica->collected_term, replica->set->batch);
+}
+
+/* The entries up to `applied` are applied, those up to `committed` are committed, and those up to
+ * `durable` are synced in our own log. Adds to the batch what may be applied next, as far as there
+ * is room, and then the applied index that matches (invariant 2). */
+static void fill_apply_batch(struct apply_batch *batch, uint64_t applied, uint64_t committed,
+                             uint64_t durable) {
+    uint64_t index = applied;
+    while (index < committed && index < durable && !batch_is_full(batch))
+        batch_add_entry(batch, ++index);
+    if (index > applied) batch_add_applied_index(batch, index);
+}
+
 /* Puts what is due of a group into the turn's batch, as far as the turn's `entries` reach. */
 static void collect(struct replica *replica, int *entries) {
-    struct write_batch *batch = replica->set->batch;
-    uint64_t until = may_apply_to(replica);
-    if (until <= replica->collected) return;
-    struct buf scratch = BUF_INIT;
-    for (; replica->collected<until && * entries> 0; (*entries)--) {
-        apply_entry(replica, replica->collected + 1, &scratch);
-        if (batch->bytes.len > APPLY_BYTES_PER_TURN) *entries = 1; /* this was the last */
-    }
-    buf_deinit(&scratch);
-    replica_write_applied(replica, replica->collected, replica->collected_term, batch);
+    if (replica->installing) return;
+    struct apply_batch batch = {replica, entries, BUF_INIT};
+    fill_apply_batch(&batch, replica->collected, within_apply_limit(replica, replica->commit),
+                     raft_status(replica->raft).persisted);
+    buf_deinit(&batch.scratch);
 }
 
 /* Takes groups off the list until it is empty or the turn has enough. */
@@ -368,23 +396,31 @@ void replica_note_written(struct replica *replica) {
     set->written = replica;
 }
 
+/* Drops the entries up to `index`, if any are left, from the log store and from the Raft core. */
+static void discard_up_to(struct replica *replica, uint64_t index) {
+    struct raft_entry entry;
+    if (!raft_entry_at(replica->raft, index, &entry)) return;
+    log_store_compact(replica->set->options.log, replica->group, index, entry.term);
+    struct raft_event event = {.type = RAFT_EVENT_COMPACT, .index = index};
+    if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
+}
+
+/* `flushed` is the applied index in the engine's files, and `first_needed` the first entry that a
+ * follower may still ask for. Discards what neither recovery nor a follower needs (invariant 3). */
+static void shorten_log(struct replica *replica, uint64_t flushed, uint64_t first_needed) {
+    discard_up_to(replica, flushed < first_needed ? flushed : first_needed - 1);
+}
+
 static void compact(struct replica *replica) {
-    struct replica_set *set = replica->set;
     struct error error;
     uint64_t index, term;
     if (replica_read_applied(replica, true, &index, &term, &error) != STATUS_OK) {
-        env_fatal(set->env, "cannot read what is flushed: %s", error.message);
+        env_fatal(replica->set->env, "cannot read what is flushed: %s", error.message);
         return;
     }
     if (index == 0 || replica->installing) return;
     replica_snapshot_forget(replica, index);
-    index = keep_for_followers(replica, index);
-    if (index <= raft_status(replica->raft).first_index - 1) return;
-    struct raft_entry entry;
-    if (!raft_entry_at(replica->raft, index, &entry)) return;
-    log_store_compact(set->options.log, replica->group, index, entry.term);
-    struct raft_event event = {.type = RAFT_EVENT_COMPACT, .index = index};
-    if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
+    shorten_log(replica, index, keep_for_followers(replica, UINT64_MAX) + 1);
 }
 
 static void flushed(void *arg, enum status status, const struct error *error) {
