@@ -2,10 +2,12 @@
  * writer. */
 #include "memtable.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/time.h>
+#include <time.h>
 
 #include "graded_seed.h"
 #include "mem.h"
@@ -139,7 +141,7 @@ TEST("1.3", 1, second_put_replaces_the_value) {
     memtable_free(table);
 }
 
-TEST("1.4", 0, removed_key_is_gone_and_its_neighbours_stay) {
+TEST("1.3", 0, removed_key_is_gone_and_its_neighbours_stay) {
     struct memtable *table = memtable_new(NULL);
     put(table, "a", "1");
     put(table, "b", "2");
@@ -188,7 +190,7 @@ TEST("1.2", 0, iterator_seeks_to_the_nearest_key_in_either_direction) {
     memtable_free(table);
 }
 
-TEST("1.5", 0, iterator_finds_the_last_key) {
+TEST("1.4", 0, iterator_finds_the_last_key) {
     struct memtable *table = memtable_new(NULL);
     struct memtable_iterator it = memtable_iterator_of(table);
     memtable_seek_last(&it);
@@ -238,7 +240,7 @@ static void compare_with_model(const struct memtable *table, const int *model, i
     assert_int_equal(count, memtable_count(table));
 }
 
-RANDOM_TEST("1.4", 1, ten_thousand_random_operations_agree_with_a_sorted_array) {
+RANDOM_TEST("1.3", 1, ten_thousand_random_operations_agree_with_a_sorted_array) {
     struct memtable *table = memtable_new(&(struct memtable_options){.seed = 7});
     int model[MODEL_KEYS];
     for (size_t i = 0; i < MODEL_KEYS; i++)
@@ -278,7 +280,7 @@ static int compare_and_remove(struct slice a, struct slice b) {
     return slice_compare(a, b);
 }
 
-TEST("1.4", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_compared) {
+TEST("1.3", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_compared) {
     for (uint64_t seed = 1; seed <= 50; seed++) { /* z must have several levels */
         struct memtable *table = memtable_new(&(struct memtable_options){
             .compare = compare_and_remove, .seed = seed, .flags = MEMTABLE_CONCURRENT});
@@ -290,7 +292,35 @@ TEST("1.4", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_com
     }
 }
 
-TEST("1.4", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_forward) {
+static struct memtable *growing_table;
+static int comparisons_until_put;
+
+/* Plays a writer that inserts m during one of a reader's comparisons. */
+static int compare_and_put(struct slice a, struct slice b) {
+    if (comparisons_until_put > 0 && --comparisons_until_put == 0) put(growing_table, "m", "");
+    return slice_compare(a, b);
+}
+
+TEST("1.2", 3, search_returns_the_successor_that_it_has_compared) {
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        for (int comparison = 1; comparison <= 4; comparison++) {
+            growing_table = memtable_new(&(struct memtable_options){
+                .compare = compare_and_put, .seed = seed, .flags = MEMTABLE_CONCURRENT});
+            put(growing_table, "z", "");
+            struct memtable_iterator it = memtable_iterator_of(growing_table);
+            comparisons_until_put = comparison;
+            memtable_seek(&it, text("z"));
+            comparisons_until_put = 0;
+            if (memtable_valid(&it) && slice_equal(text("m"), memtable_key(&it)))
+                fail_msg("the writer inserted m during a search for z, which then returned m as "
+                         "the successor. The search has read a link again after comparing its "
+                         "node, and the link had changed");
+            memtable_free(growing_table);
+        }
+    }
+}
+
+TEST("1.3", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_forward) {
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     put(table, "a", "");
     put(table, "d", "");
@@ -324,7 +354,7 @@ TEST("1.4", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_fo
     memtable_free(table);
 }
 
-TEST("1.4", 0, table_changes_as_in_the_example_of_the_lesson) {
+TEST("1.3", 0, table_changes_as_in_the_example_of_the_lesson) {
     struct memtable *table = memtable_new(NULL);
     put(table, "chalk", "soft");
     put(table, "slate", "flat");
@@ -377,7 +407,7 @@ static void read_in_handler(int signal_number) {
     reads++;
 }
 
-TEST("1.4", 3, reader_that_interrupts_the_writer_finds_every_key) {
+TEST("1.3", 3, reader_that_interrupts_the_writer_finds_every_key) {
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     put(table, "b", "");
     put(table, "d", "");
@@ -399,6 +429,74 @@ TEST("1.4", 3, reader_that_interrupts_the_writer_finds_every_key) {
         "b and d are always in the table, but a reader missed one while the writer replaced b "
         "and inserted c: a new node needs its own link before any link to it, and must be "
         "linked in before the old node is unlinked");
+    memtable_free(table);
+}
+
+/* That reader sees only level 0. One that searches runs on a thread, and the signal pauses the
+ * writer at a random instruction, so that the reader gets its turn also on a single core. */
+static _Atomic bool writer_is_done;
+static _Atomic int searches, failed_searches, pauses;
+
+static void *search_until_done(void *table) {
+    for (struct slice value; !writer_is_done; searches++) {
+        failed_searches += !memtable_get(table, text("d"), &value);
+        nanosleep(&(struct timespec){.tv_nsec = 1000}, NULL); /* lets the writer run */
+    }
+    return NULL;
+}
+
+static void pause_for_a_whole_search(int signal_number) {
+    (void)signal_number;
+    /* The reader may be waiting for a lock of the writer's, in a learner's printf. */
+    for (int until = searches + 2, naps = 0; searches < until && naps < 20; naps++)
+        nanosleep(&(struct timespec){.tv_nsec = 1000}, NULL);
+    pauses++;
+}
+
+static struct memtable *table_of_b_and_d(uint64_t seed, size_t *b_bytes, size_t *d_bytes) {
+    struct memtable *table =
+        memtable_new(&(struct memtable_options){.seed = seed, .flags = MEMTABLE_CONCURRENT});
+    put(table, "d", "");
+    *d_bytes = memtable_bytes(table);
+    put(table, "b", "");
+    *b_bytes = memtable_bytes(table) - *d_bytes;
+    return table;
+}
+
+/* Tries seeds until b is much taller than d, so that a search for d descends at b. */
+static struct memtable *table_with_a_tall_node(void) {
+    for (uint64_t seed = 0;; seed++) {
+        size_t b_bytes, d_bytes;
+        struct memtable *table = table_of_b_and_d(seed, &b_bytes, &d_bytes);
+        if (b_bytes >= d_bytes + 4 * sizeof(void *) || seed == 10000) return table;
+        memtable_free(table);
+    }
+}
+
+TEST("1.3", 3, search_that_descends_at_a_half_linked_node_finds_its_key) {
+    struct memtable *table = table_with_a_tall_node();
+    sigset_t alarm_only;
+    pthread_t reader;
+    sigemptyset(&alarm_only);
+    sigaddset(&alarm_only, SIGALRM);
+    pthread_sigmask(SIG_BLOCK, &alarm_only, NULL);
+    assert_int_equal(0, pthread_create(&reader, NULL, search_until_done, table));
+    pthread_sigmask(SIG_UNBLOCK, &alarm_only, NULL);
+    signal(SIGALRM, pause_for_a_whole_search);
+    for (int round = 0, armed = 0; round < 50000 && pauses < 300 && !failed_searches; round++) {
+        if (armed == pauses) {
+            armed++;
+            setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {.tv_usec = 20}}, NULL);
+        }
+        put(table, "b", "");
+    }
+    signal(SIGALRM, SIG_IGN);
+    writer_is_done = true;
+    pthread_join(reader, NULL);
+    assert_holds(3, failed_searches == 0,
+                 "d is always in the table, but a search missed it while the writer linked in a "
+                 "tall node before it. A reader that reaches a new node on one level descends from "
+                 "it, so the node's links on all lower levels must be set by then");
     memtable_free(table);
 }
 
@@ -501,7 +599,7 @@ static void put_in_both(struct memtable *table, struct table_model *model, struc
     model->nodes[model->node_count++] = (struct model_node){key, value, bytes, 0};
 }
 
-PROPERTY_TEST("1.5", 1, contents_seeks_bytes_and_marks_agree_with_a_model, 300) {
+PROPERTY_TEST("1.4", 1, contents_seeks_bytes_and_marks_agree_with_a_model, 300) {
     struct table_model model = {.options.seed = draw_below(8)};
     struct memtable_options *options = &model.options;
     if (draw_bool()) options->flags = MEMTABLE_CONCURRENT;
