@@ -32,7 +32,7 @@ FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
 MANUAL_WORDS_MAX = 44800  # without the generated tables and the pages on earlier releases, which grow with each
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
-LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 720,
+LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 712,
               "test_txn_prepare.c": 712, "test_pg_server.c": 749}
 # Directories whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
 FOLDER_ORDER = {

@@ -19,3 +19,13 @@ TEST("3", 0, a_reply_that_reaches_a_former_leader_is_ignored) {
             "one of its appends");
     fixture_free(&f);
 }
+
+TEST("3", 1, a_second_leader_in_a_term_is_refused) {
+    struct fixture f = fixture_plain(3, 0, 0, "", 0);
+    fixture_win(&f);
+    if (fixture_append(&f, 1, 0, 0, "", 0) != STATUS_INVALID)
+        fail_msg("node 1 leads term 1, and takes an append that node 2 sent in the same term. A "
+                 "term has only one leader, so that append is INVALID");
+    assert_role(&f, RAFT_LEADER, 1);
+    fixture_free(&f);
+}
