@@ -2,12 +2,13 @@
  * writer. */
 #include "memtable.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/time.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "graded_seed.h"
 #include "mem.h"
@@ -389,22 +390,70 @@ TEST("1.2", 4, searches_take_a_logarithmic_number_of_steps) {
 
 /* A signal handler is a reader that runs between any two of the writer's instructions, also on a
  * machine with one core. It must not call a function that the learner writes: a printf there would
- * deadlock with the one that it has interrupted. So it scans the table, and does not search. */
+ * deadlock with the one that it has interrupted. So it only scans level 0. While a node is counted
+ * but not on that level, it also has a thread search the table, and waits for a limited time. */
+enum { READS = 5000, SEARCHES_MAX = 100, TIMEOUTS_MAX = 8, SEARCH_WAIT_MS = 100 };
 static struct memtable *_Atomic interrupted_table;
-static volatile sig_atomic_t reads, keys_missed;
+static volatile sig_atomic_t reads, keys_missed, searches_asked, timeouts, is_inserting;
+static _Atomic int searches_done, searches_failed;
+static int requests[2], replies[2];
+
+static void *search_on_request(void *table) {
+    struct slice value;
+    for (char byte; read(requests[0], &byte, 1) == 1;) {
+        searches_failed += !memtable_get(table, text("d"), &value);
+        searches_done++;
+        if (write(replies[1], &byte, 1) != 1) break;
+    }
+    return NULL;
+}
+
+static void wait_for_a_search(void) {
+    char byte = 0;
+    if (searches_asked == SEARCHES_MAX || timeouts == TIMEOUTS_MAX) return;
+    searches_asked++;
+    if (write(requests[1], &byte, 1) != 1) abort();
+    struct pollfd reply = {.fd = replies[0], .events = POLLIN};
+    while (searches_done < searches_asked && poll(&reply, 1, SEARCH_WAIT_MS) == 1)
+        if (read(replies[0], &byte, 1) != 1) abort();
+    timeouts += searches_done < searches_asked;
+}
 
 static void read_in_handler(int signal_number) {
     enum { NODES_MAX = 4 }; /* two of b, then c and d */
     bool saw_b = false, saw_d = false;
+    size_t seen = 0;
     struct memtable_iterator it = memtable_iterator_of(interrupted_table);
     (void)signal_number;
     memtable_seek_first(&it);
-    for (int i = 0; i < NODES_MAX && memtable_valid(&it); i++, memtable_next(&it)) {
+    for (; seen < NODES_MAX && memtable_valid(&it); seen++, memtable_next(&it)) {
         saw_b |= slice_equal(memtable_key(&it), SLICE_LITERAL("b"));
         saw_d |= slice_equal(memtable_key(&it), SLICE_LITERAL("d"));
     }
     keys_missed += !saw_b || !saw_d;
+    if (is_inserting && seen < memtable_count(interrupted_table)) wait_for_a_search();
     reads++;
+}
+
+/* The thread inherits a mask that leaves the timer's signal to the writer. */
+static pthread_t start_searcher(struct memtable *table) {
+    pthread_t thread;
+    sigset_t alarm_only;
+    assert_int_equal(0, pipe(requests) | pipe(replies));
+    sigemptyset(&alarm_only);
+    sigaddset(&alarm_only, SIGALRM);
+    pthread_sigmask(SIG_BLOCK, &alarm_only, NULL);
+    assert_int_equal(0, pthread_create(&thread, NULL, search_on_request, table));
+    pthread_sigmask(SIG_UNBLOCK, &alarm_only, NULL);
+    return thread;
+}
+
+static void stop_searcher(pthread_t thread) {
+    close(requests[1]);
+    pthread_join(thread, NULL);
+    close(requests[0]);
+    close(replies[0]);
+    close(replies[1]);
 }
 
 TEST("1.3", 3, reader_that_interrupts_the_writer_finds_every_key) {
@@ -412,88 +461,28 @@ TEST("1.3", 3, reader_that_interrupts_the_writer_finds_every_key) {
     put(table, "b", "");
     put(table, "d", "");
     interrupted_table = table;
+    pthread_t searcher = start_searcher(table);
     signal(SIGALRM, read_in_handler);
-    for (int round = 0, armed = 0; round < 200000 && reads < 1000; round++) {
+    for (int round = 0, armed = 0; round < 200 * READS && reads < READS; round++) {
         if (armed == reads) {
             armed++;
             setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {.tv_usec = 20}}, NULL);
         }
         put(table, "b", "");
+        is_inserting = true;
         put(table, "c", "");
+        is_inserting = false;
         memtable_remove(table, text("c"));
-        memtable_reclaim(table, UINT64_MAX);
+        if (searches_done == searches_asked) memtable_reclaim(table, UINT64_MAX);
     }
     signal(SIGALRM, SIG_IGN);
+    stop_searcher(searcher);
     assert_holds(
         3, keys_missed == 0,
         "b and d are always in the table, but a reader missed one while the writer replaced b "
         "and inserted c: a new node needs its own link before any link to it, and must be "
         "linked in before the old node is unlinked");
-    memtable_free(table);
-}
-
-/* That reader sees only level 0. One that searches runs on a thread, and the signal pauses the
- * writer at a random instruction, so that the reader gets its turn also on a single core. */
-static _Atomic bool writer_is_done;
-static _Atomic int searches, failed_searches, pauses;
-
-static void *search_until_done(void *table) {
-    for (struct slice value; !writer_is_done; searches++) {
-        failed_searches += !memtable_get(table, text("d"), &value);
-        nanosleep(&(struct timespec){.tv_nsec = 1000}, NULL); /* lets the writer run */
-    }
-    return NULL;
-}
-
-static void pause_for_a_whole_search(int signal_number) {
-    (void)signal_number;
-    /* The reader may be waiting for a lock of the writer's, in a learner's printf. */
-    for (int until = searches + 2, naps = 0; searches < until && naps < 20; naps++)
-        nanosleep(&(struct timespec){.tv_nsec = 1000}, NULL);
-    pauses++;
-}
-
-static struct memtable *table_of_b_and_d(uint64_t seed, size_t *b_bytes, size_t *d_bytes) {
-    struct memtable *table =
-        memtable_new(&(struct memtable_options){.seed = seed, .flags = MEMTABLE_CONCURRENT});
-    put(table, "d", "");
-    *d_bytes = memtable_bytes(table);
-    put(table, "b", "");
-    *b_bytes = memtable_bytes(table) - *d_bytes;
-    return table;
-}
-
-/* Tries seeds until b is much taller than d, so that a search for d descends at b. */
-static struct memtable *table_with_a_tall_node(void) {
-    for (uint64_t seed = 0;; seed++) {
-        size_t b_bytes, d_bytes;
-        struct memtable *table = table_of_b_and_d(seed, &b_bytes, &d_bytes);
-        if (b_bytes >= d_bytes + 4 * sizeof(void *) || seed == 10000) return table;
-        memtable_free(table);
-    }
-}
-
-TEST("1.3", 3, search_that_descends_at_a_half_linked_node_finds_its_key) {
-    struct memtable *table = table_with_a_tall_node();
-    sigset_t alarm_only;
-    pthread_t reader;
-    sigemptyset(&alarm_only);
-    sigaddset(&alarm_only, SIGALRM);
-    pthread_sigmask(SIG_BLOCK, &alarm_only, NULL);
-    assert_int_equal(0, pthread_create(&reader, NULL, search_until_done, table));
-    pthread_sigmask(SIG_UNBLOCK, &alarm_only, NULL);
-    signal(SIGALRM, pause_for_a_whole_search);
-    for (int round = 0, armed = 0; round < 50000 && pauses < 300 && !failed_searches; round++) {
-        if (armed == pauses) {
-            armed++;
-            setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {.tv_usec = 20}}, NULL);
-        }
-        put(table, "b", "");
-    }
-    signal(SIGALRM, SIG_IGN);
-    writer_is_done = true;
-    pthread_join(reader, NULL);
-    assert_holds(3, failed_searches == 0,
+    assert_holds(3, searches_failed == 0,
                  "d is always in the table, but a search missed it while the writer linked in a "
                  "tall node before it. A reader that reaches a new node on one level descends from "
                  "it, so the node's links on all lower levels must be set by then");
