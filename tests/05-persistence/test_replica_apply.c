@@ -12,24 +12,10 @@ static struct replica_bench bench;
 static struct replica *replica;
 static size_t answered;
 static size_t batch_entries, batch_entries_max;
-static bool checks_order;
-
-/* A large batch reaches the engine in several parts, so the order of its writes matters. */
-static void check_no_applied_index_covers(const struct write_batch *batch, uint64_t index) {
-    struct slice rest = write_batch_encoded(batch);
-    for (struct write_op op; write_batch_next(&rest, &op);) {
-        struct reader value = reader_of(op.value);
-        if (!slice_equal(op.key, SLICE_LITERAL("key")) && get_u64le(&value) >= index)
-            fail_msg("The batch had an applied index that covers entry %d before it had that "
-                     "entry. A crash between two parts of a large batch would skip the entry.",
-                     (int)index);
-    }
-}
 
 static enum status apply(void *self, const struct applied_entry *entry, struct write_batch *batch,
                          struct error *error) {
     (void)self, (void)error;
-    if (checks_order) check_no_applied_index_covers(batch, entry->index);
     write_batch_put(batch, SLICE_LITERAL("key"), entry->payload);
     if (++batch_entries > batch_entries_max) batch_entries_max = batch_entries;
     return STATUS_OK;
@@ -94,13 +80,6 @@ static void commit_entries(size_t count, size_t size_bytes) {
         fail_msg("%zu proposals were applied, but %zu were answered.", count, answered);
     mem_free(payload);
     mem_free(proposals);
-}
-
-TEST("3", 2, the_applied_index_follows_the_entries_that_it_covers) {
-    open_group();
-    checks_order = true;
-    commit_entries(3, 1);
-    bench_close(&bench);
 }
 
 TEST("3", 0, a_turn_stops_applying_when_its_batch_is_over_the_byte_limit) {

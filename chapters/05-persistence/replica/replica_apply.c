@@ -156,26 +156,24 @@ static void batch_add_entry(struct apply_batch *batch, uint64_t index) {
 
 static void batch_add_applied_index(struct apply_batch *batch, uint64_t index) {
     struct replica *replica = batch->replica;
+    assert(index <= replica->collected && "the applied index covers only entries already added");
     replica_write_applied(replica, index, replica->collected_term, replica->set->batch);
 }
 
-/* The entries up to `applied` are applied, those up to `committed` are committed, and those up to
- * `durable` are synced in our own log. Adds to the batch what may be applied next, as far as there
- * is room, and then the applied index that matches (invariant 2). */
-static void fill_apply_batch(struct apply_batch *batch, uint64_t applied, uint64_t committed,
-                             uint64_t durable) {
+/* The entries up to `applied` are applied, and those up to `applicable` are both committed and
+ * durable here. Adds the next entries to the batch, as far as there is room, and then the applied
+ * index that matches them (invariant 2). */
+static void fill_apply_batch(struct apply_batch *batch, uint64_t applied, uint64_t applicable) {
     uint64_t index = applied;
-    while (index < committed && index < durable && !batch_is_full(batch))
+    while (index < applicable && !batch_is_full(batch))
         batch_add_entry(batch, ++index);
     if (index > applied) batch_add_applied_index(batch, index);
 }
 
 /* Puts what is due of a group into the turn's batch, as far as the turn's `entries` reach. */
 static void collect(struct replica *replica, int *entries) {
-    if (replica->installing) return;
     struct apply_batch batch = {replica, entries, BUF_INIT};
-    fill_apply_batch(&batch, replica->collected, within_apply_limit(replica, replica->commit),
-                     raft_status(replica->raft).persisted);
+    fill_apply_batch(&batch, replica->collected, may_apply_to(replica));
     buf_deinit(&batch.scratch);
 }
 
