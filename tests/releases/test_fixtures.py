@@ -56,6 +56,23 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
             cairn(cluster, 0, "check")
 
 
+@test
+def an_old_index_whose_function_now_calls_an_overload_serves_no_query_until_it_is_rebuilt():
+    """On release 0.7, text_root(4) was 2 in every session."""
+    def roots_with(value):
+        query = f"SELECT n FROM roots WHERE text_root(n) = {value}"
+        return sql.query(query).rows, "roots_text_root_idx" in str(sql.query(f"EXPLAIN {query}").rows)
+
+    with cluster_of("", 1, directory=unpack(LEVEL_5, "killed")) as cluster, cluster[1].connect(database="diary") as sql:
+        sql.run("SET search_path = own; SET enable_seqscan = off")
+        equal([([], False), ([("4",)], False)], [roots_with(2), roots_with(-1)])
+        within(cairn(cluster, 0, "check"), 'index "roots_text_root_idx"', "own.sqrt overloads", "pg_catalog.")
+        sql.run("""DROP INDEX roots_text_root_idx; CREATE OR REPLACE FUNCTION text_root(n int) RETURNS float8
+            LANGUAGE sql IMMUTABLE AS 'SELECT pg_catalog.sqrt(n)'; CREATE INDEX ON roots (text_root(n))""")
+        equal(([("4",)], True), roots_with(2))
+        assert "skip" not in cairn(cluster, 0, "check")
+
+
 @for_later_releases
 def a_backup_of_release_n_restores_whole(release, _level):
     with cluster_of("", 1) as cluster:

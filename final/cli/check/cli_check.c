@@ -25,6 +25,10 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
     [CHECK_UNKNOWN_LABEL] =
         ("A value has a label that was renamed: UPDATE the table and set its enum columns to\n"
          "themselves, which stores the current labels."),
+    [CHECK_INDEX_SKIPPED] =
+        ("An indexed function may give another answer outside its index, and queries then skip the\n"
+         "index. To rebuild it, drop it, write pg_catalog. before that call in the function's body,\n"
+         "and create the index again."),
     [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};
 
 struct check_run {
@@ -65,7 +69,7 @@ static int print_verdict(const struct check_totals *totals) {
            in_mib(totals->size_bytes), totals->indexes, totals->indexes == 1 ? "" : "es",
            totals->index_keys);
     for (size_t kind = 0; kind < CHECK_FINDING_KINDS; kind++) {
-        findings += totals->findings[kind];
+        if (kind != CHECK_INDEX_SKIPPED) findings += totals->findings[kind];
         if (totals->findings[kind] > 0) printf("\n%s\n", advice[kind]);
     }
     if (findings > totals->findings[CHECK_UNCHECKED]) return EXIT_DIFFERENCE;

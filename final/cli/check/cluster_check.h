@@ -13,6 +13,7 @@ enum check_finding {
     CHECK_REPLICA_DAMAGED,
     CHECK_INDEX_DIFFERS,
     CHECK_UNKNOWN_LABEL,
+    CHECK_INDEX_SKIPPED, /* by some queries; its entries are right */
     CHECK_UNCHECKED,
     CHECK_FINDING_KINDS
 };

@@ -133,6 +133,11 @@ static enum status run_passes(struct index_walk *walk, const Cairn__CheckedIndex
 
 static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *index) {
     struct error error;
+    if (index->overload[0] != '\0')
+        check_report(walk->check, CHECK_INDEX_SKIPPED,
+                     "%s: queries may skip it, because %s overloads a function that it calls",
+                     describe(index, &walk->arena),
+                     check_printable(slice_of_string(index->overload), &walk->arena));
     struct buckets *buckets = MEM_NEW(struct buckets);
     enum status status = run_passes(walk, index, buckets, &error);
     mem_free(buckets);
