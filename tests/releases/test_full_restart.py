@@ -11,7 +11,8 @@ from cairntest.bank import LedgerBank
 from cairntest.check import equal, fails, within
 from cairntest.local_cluster import LocalCluster
 from cairntest.processes import CAIRN, CAIRND, run_program, until
-from releases import LEVEL_0, NEWEST, cairn, cairnd_of, cluster_of, fingerprint, for_later_releases, with_binaries
+from releases import (LEVEL_0, LEVEL_6, NEWEST, ReleaseNode, cairn, cairnd_of, cluster_of, fingerprint,
+                      for_later_releases, with_binaries)
 from stored_json import check_documents, store_documents
 
 ROWS = 60000
@@ -100,6 +101,18 @@ def a_node_beside_running_peers_of_release_n_rolls_or_exits_untouched(release, l
             node.start()
         with node.await_serving().connect() as sql:
             equal("7", sql.query("SELECT a FROM t").value)
+
+
+@with_binaries
+def a_new_node_does_not_join_a_cluster_of_release_0_8():
+    with cluster_of(LEVEL_6, 1) as cluster:
+        node = ReleaseNode(cluster, 2, f"{cluster.directory}/n2")
+        node.joins = True
+        cluster.nodes.append(node)
+        equal(1, node.start().await_end())
+        within(node.log_tail(1), "release 0.8 or older", "stop all nodes")
+        node.release = LEVEL_6
+        node.start().await_serving()
 
 
 @functools.partial(for_later_releases, register=with_binaries)

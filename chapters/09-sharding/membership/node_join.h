@@ -35,6 +35,7 @@ struct node_join_options {
     size_t address_count;         /* at most RAFT_MAX_VOTERS */
     uint64_t wish;                /* for an id; 0: none */
     bool gateway;
+    uint32_t min_feature_level; /* a node that supports less ends this one (env_fatal) */
 };
 
 /* Asks until it is taken in (cluster_adopt), or refused (env_fatal). */

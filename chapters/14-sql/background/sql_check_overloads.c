@@ -34,8 +34,7 @@ static bool calls_overload(const void *arg, const struct sql_expr *node) {
     struct sql_error ignored = {0};
     bool in_catalog = false; /* `previous` is part of pg_catalog.name */
     sql_lexer_init(&lexer, search->arena, slice_of_string(routine->body));
-    while (sql_lexer_next(&lexer, &token, &ignored) == STATUS_OK &&
-           token.kind != TOKEN_END) {
+    while (sql_lexer_next(&lexer, &token, &ignored) == STATUS_OK && token.kind != TOKEN_END) {
         if (token.self == '(' && previous.name && !in_catalog)
             *search->found = find_function(search, previous.name, routine);
         if (*search->found) return true;

@@ -230,16 +230,15 @@ static enum status convert_key(struct question *question, struct sql_error *erro
 }
 
 /* Whether parents are found by their keys. A query could name only one composite key at a time. */
-static bool looks_up_parents(const struct txn *txn, const struct reference *item) {
-    return !item->from_parent && txn_has_lock_modes(txn) &&
-           sql_keys_referenced_index(item->parent, item->key) != NULL;
+static bool looks_up_parents(const struct reference *item) {
+    return !item->from_parent && sql_keys_referenced_index(item->parent, item->key) != NULL;
 }
 
 static enum status count_parents(struct question *question, uint64_t *count,
                                  struct sql_error *error) {
     const struct reference *item = question->item;
     struct txn *txn = question->context->txn;
-    if (!looks_up_parents(txn, item)) return count_rows(question, true, count, error);
+    if (!looks_up_parents(item)) return count_rows(question, true, count, error);
     struct sql_datum *values = keys_of(question);
     if (needs_conversion(item)) {
         TRY(convert_key(question, error));
@@ -392,13 +391,13 @@ static enum status settle_some(struct question *question, struct sql_error *erro
     struct sql_context *context = question->context;
     const struct reference *item = question->item;
     /* A lookup by key runs no statement, and the parent's fence protects it. */
-    if (context->catalog.changed || item->whole_table || !looks_up_parents(context->txn, item))
+    if (context->catalog.changed || item->whole_table || !looks_up_parents(item))
         TRY(renew_tables(question, error));
     if (item->whole_table)
         return sql_references_validate(context, item->child, item->parent, item->key,
                                        &context->memory, error);
     bool checks = question->action == AST_NO_ACTION || question->action == AST_RESTRICT;
-    bool one_by_one = (item->key->column_count > 1 && !looks_up_parents(context->txn, item)) ||
+    bool one_by_one = (item->key->column_count > 1 && !looks_up_parents(item)) ||
                       (!checks && item->updated) || needs_conversion(item);
     uint32_t left = item->rows.row_count - question->first, most = one_by_one ? 1 : KEYS_AT_ONCE;
     question->count = left < most ? left : most;

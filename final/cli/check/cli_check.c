@@ -25,10 +25,11 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
     [CHECK_UNKNOWN_LABEL] =
         ("A value has a label that was renamed: UPDATE the table and set its enum columns to\n"
          "themselves, which stores the current labels."),
-    [CHECK_INDEX_SKIPPED] =
-        ("An indexed function may give another answer outside its index, and queries then skip the\n"
-         "index. To rebuild it, drop it, write pg_catalog. before that call in the function's body,\n"
-         "and create the index again."),
+    [CHECK_INDEX_SKIPPED] = ("An indexed function may give another answer outside its index, and "
+                             "queries then skip the\n"
+                             "index. To rebuild it, drop it, write pg_catalog. before that call in "
+                             "the function's body,\n"
+                             "and create the index again."),
     [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};
 
 struct check_run {
