@@ -1,5 +1,5 @@
-/* engine_rocksdb_tables.c - the sizes and boundaries of RocksDB's tables, chosen so that a bulk
- * load does not rewrite what was loaded before.
+/* engine_rocksdb_tables.c - the format of RocksDB's tables, and their sizes and boundaries, which
+ * are chosen so that a bulk load does not rewrite what was loaded before.
  *
  * Every flush holds some range-local keys, which sort below all data. So a table on level 0 spans
  * the store from its first key to the newest row, and compacting it rewrites the whole base level,
@@ -23,6 +23,23 @@ enum {
     TABLES_PER_STORE = 256,      /* the size doubles when the store fills twice as many */
     TABLES_PER_COMPACTION = 25   /* RocksDB's default, which it would apply to the small size */
 };
+
+/* Newer libraries have other defaults, and older ones cannot read all of them. These are the
+ * defaults of RocksDB 7.8. A change needs a feature level, or a node could not be rolled back. */
+enum status engine_rocksdb_pin_format(rocksdb_options_t **options, struct error *error) {
+    static const char format[] = "block_based_table_factory={format_version=5;checksum=kXXH3;"
+                                 "optimize_filters_for_memory=false};"
+                                 "write_dbid_to_manifest=false;wal_compression=kNoCompression";
+    char *message = NULL;
+    rocksdb_options_t *pinned = rocksdb_options_create();
+    rocksdb_get_options_from_string(*options, format, pinned, &message);
+    rocksdb_options_destroy(*options);
+    *options = pinned;
+    if (message == NULL) return STATUS_OK;
+    enum status status = error_set(error, STATUS_INVALID, "rocksdb: %s", message);
+    rocksdb_free(message);
+    return status;
+}
 
 void engine_rocksdb_shape_tables(struct engine_rocksdb *engine, size_t buffer_bytes) {
     struct table_size *size = &engine->table_size;
