@@ -41,6 +41,13 @@ int32_t sql_month_by_name(struct slice name);
 const char *sql_month_name(int32_t month);
 const char *sql_weekday_name(int32_t weekday);
 
+static inline bool sql_reads_stored_literal(const struct sql_input *input) {
+    return input->clock != NULL && input->clock->reads_stored_literal;
+}
+
+/* Consumes the period that `rest` begins with and the digits after it. Returns 0 to 1. */
+double sql_take_fraction(struct slice *rest);
+
 /* Is it one of the names, each of which stands between blanks? Case does not matter. */
 bool sql_is_among(struct slice word, const char *names);
 

@@ -41,6 +41,9 @@ struct sql_clock {
     enum sql_date_style date_style;
     enum sql_interval_style interval_style;
     bool escapes_bytea; /* bytea_output is escape */
+    /* The text is a literal of a stored definition. Releases before 0.12 stored ambiguous dates and
+     * intervals as they were written. New input is refused, but these keep their values. */
+    bool reads_stored_literal;
 };
 
 static inline bool sql_has_default_styles(const struct sql_clock *clock) {

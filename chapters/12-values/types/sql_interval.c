@@ -1,7 +1,8 @@
 /* sql_interval.c - intervals as text, and their modifiers: INTERVAL DAY TO SECOND(3).
  *
  * An interval is numbers with units; a fraction of a unit goes down to the next smaller ones, a
- * month being 30 days there. */
+ * month being 30 days there. A text that PostgreSQL reads differently, such as 1.02:03:04, is
+ * marked as ambiguous and refused at the end. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,11 +64,12 @@ struct scan {
     struct slice rest;
     uint32_t seen;     /* fields */
     bool all_negative; /* a leading minus applies to every field */
+    bool is_stored, is_iso, has_time, ambiguous;
     struct sql_interval *out;
 };
 
 struct number {
-    bool negative;
+    bool negative, has_point;
     int64_t whole;   /* without the sign */
     double fraction; /* 0 .. 1 */
 };
@@ -75,7 +77,6 @@ struct number {
 /* 12, 1.5, .5 */
 static enum outcome take_number(struct scan *scan, struct number *out) {
     bool overflow = false, any = false;
-    double place = 1;
     out->whole = 0;
     out->fraction = 0;
     for (; is_digit(scan_peek(scan->rest)); scan->rest = slice_from(scan->rest, 1), any = true) {
@@ -83,18 +84,18 @@ static enum outcome take_number(struct scan *scan, struct number *out) {
         overflow |=
             __builtin_add_overflow(out->whole, (int64_t)(scan_peek(scan->rest) - '0'), &out->whole);
     }
-    if (scan_take(&scan->rest, '.')) {
-        double digits = 0;
-        for (; is_digit(scan_peek(scan->rest));
-             scan->rest = slice_from(scan->rest, 1), any = true) {
-            if (place >= 1e15) continue; /* more than anybody sees */
-            digits = digits * 10 + (scan_peek(scan->rest) - '0');
-            place *= 10;
-        }
-        out->fraction = digits / place;
+    out->has_point = scan_peek(scan->rest) == '.';
+    if (out->has_point) {
+        any |= is_digit(scan_peek(slice_from(scan->rest, 1)));
+        out->fraction = sql_take_fraction(&scan->rest);
+        /* PostgreSQL reads an ISO number as one double, which decides how a tie is rounded. */
+        if (scan->is_iso) out->fraction = ((double)out->whole + out->fraction) - (double)out->whole;
     }
     return overflow ? FIELD_OVERFLOW : any ? GOOD : BAD_SYNTAX;
 }
+
+/* To the nearest integer; a tie goes towards zero. */
+static int64_t round_us(double us) { return (int64_t)copysign(ceil(fabs(us) - 0.5), us); }
 
 static enum outcome add(struct scan *scan, const struct number *number, const struct unit *unit) {
     struct sql_interval *out = scan->out;
@@ -112,7 +113,9 @@ static enum outcome add(struct scan *scan, const struct number *number, const st
     if (unit->months > 1) months += (int64_t)rint(fraction * unit->months);
     double part_us =
         (part_days - trunc(part_days)) * (double)US_PER_DAY + fraction * (double)unit->us;
-    overflow |= __builtin_add_overflow(us, (int64_t)rint(part_us), &us);
+    /* PostgreSQL drops the half day of '2:00 1.5 days'. */
+    scan->ambiguous |= scan->has_time && part_us != 0;
+    overflow |= __builtin_add_overflow(us, round_us(part_us), &us);
     if (overflow || __builtin_add_overflow(out->us, us, &out->us)) return FIELD_OVERFLOW;
     overflow |= __builtin_add_overflow(out->months, months, &out->months);
     overflow |= __builtin_add_overflow(out->days, days, &out->days);
@@ -125,17 +128,21 @@ static enum outcome take_time(struct scan *scan, const struct number *first, uin
     enum outcome outcome = take_number(scan, &parts[1]);
     bool has_seconds = outcome == GOOD && scan_take(&scan->rest, ':');
     if (has_seconds) outcome = take_number(scan, &parts[2]);
-    bool no_hours = fields == (SQL_FIELD_MINUTE | SQL_FIELD_SECOND) || parts[1].fraction > 0;
+    bool has_fraction = scan->is_stored ? parts[1].fraction > 0 : parts[1].has_point; /* 2:03.0 */
+    bool no_hours = fields == (SQL_FIELD_MINUTE | SQL_FIELD_SECOND) || has_fraction;
+    scan->ambiguous |= first->has_point || (parts[1].has_point && (has_seconds || scan->is_iso));
     if (!has_seconds && no_hours) {
         parts[2] = parts[1];
         parts[1] = parts[0];
         parts[0].whole = 0;
     }
+    if (!scan->is_iso) parts[2].fraction = rint(parts[2].fraction * US_PER_SECOND) / US_PER_SECOND;
     if (outcome != GOOD) return outcome;
     if (parts[1].whole > 59 || parts[2].whole > 59) return FIELD_OVERFLOW;
     static const uint32_t of_parts[] = {SQL_FIELD_HOUR, SQL_FIELD_MINUTE, SQL_FIELD_SECOND};
     for (size_t i = 0; i < ARRAY_LEN(parts) && outcome == GOOD; i++)
         outcome = add(scan, &parts[i], unit_of_field(of_parts[i]));
+    scan->has_time = true;
     return outcome;
 }
 
@@ -147,6 +154,15 @@ static const struct unit *default_unit(uint32_t fields) {
         if ((fields & ascending[i]) != 0) return unit_of_field(ascending[i]);
     }
     return unit_of_field(SQL_FIELD_SECOND);
+}
+
+/* Days need no unit before a time, or before the hours of a type that has both. */
+static bool may_follow_days(struct slice rest, uint32_t fields) {
+    if ((fields & SQL_FIELD_DAY) != 0 && (fields & SQL_FIELD_HOUR) != 0) return true;
+    if (scan_take(&rest, '-') || scan_take(&rest, '+')) rest = scan_blanks(rest);
+    while (is_digit(scan_peek(rest)))
+        rest = slice_from(rest, 1);
+    return scan_peek(rest) == ':';
 }
 
 /* "1 day", "2:03", "1-2" (years and months), "3 4:05" (the 3 are days). */
@@ -162,11 +178,13 @@ static enum outcome take_part(struct scan *scan, uint32_t fields) {
         struct number months = {.negative = number.negative};
         (void)scan_take(&scan->rest, '-');
         outcome = take_number(scan, &months);
+        scan->ambiguous |= number.has_point || months.has_point;
         if (outcome == GOOD && months.whole > 11) return FIELD_OVERFLOW;
         if (outcome == GOOD) outcome = add(scan, &number, unit_of_field(SQL_FIELD_YEAR));
         if (scan_peek(scan->rest) == '-') return BAD_SYNTAX; /* a date */
         return outcome == GOOD ? add(scan, &months, unit_of_field(SQL_FIELD_MONTH)) : outcome;
     }
+    bool blank_follows = is_blank(scan_peek(scan->rest));
     scan->rest = scan_blanks(scan->rest);
     size_t len = 0;
     while (len < scan->rest.len && (scan->rest.data[len] | 0x20) >= 'a' &&
@@ -177,6 +195,7 @@ static enum outcome take_part(struct scan *scan, uint32_t fields) {
     scan->rest = slice_from(scan->rest, len);
     if (unit == NULL && scan->rest.len > 0) {
         bool time = fields != 0 || memchr(scan->rest.data, ':', scan->rest.len) != NULL;
+        scan->ambiguous |= !blank_follows || !may_follow_days(scan->rest, fields);
         return time ? add(scan, &number, unit_of_field(SQL_FIELD_DAY)) : BAD_SYNTAX;
     }
     return add(scan, &number, unit == NULL ? default_unit(fields) : unit);
@@ -224,6 +243,7 @@ static enum outcome add_iso_basic(struct scan *scan, struct number number, bool 
                                           {SQL_FIELD_HOUR, SQL_FIELD_MINUTE, SQL_FIELD_SECOND}};
     const int64_t parts[] = {number.whole / 10000, number.whole / 100 % 100, number.whole % 100};
     enum outcome outcome = number.fraction > 0 ? BAD_SYNTAX : GOOD;
+    scan->ambiguous |= number.has_point;
     for (size_t i = 0; i < ARRAY_LEN(parts) && outcome == GOOD; i++) {
         number.whole = parts[i];
         outcome = add(scan, &number, unit_of_field(fields[time][i]));
@@ -238,6 +258,7 @@ static enum outcome take_iso(struct scan *scan) {
                                                                                            "s"};
     enum outcome outcome = scan->rest.len == 0 ? BAD_SYNTAX : GOOD;
     bool time = false;
+    scan->is_iso = true;
     while (outcome == GOOD && scan->rest.len > 0) {
         if (!time && scan_take(&scan->rest, 'T')) {
             time = true;
@@ -248,6 +269,7 @@ static enum outcome take_iso(struct scan *scan) {
         outcome = take_number(scan, &number);
         if (outcome != GOOD) return outcome;
         if (time && scan_take(&scan->rest, ':')) {
+            scan->ambiguous |= number.negative; /* PostgreSQL negates only the hours */
             outcome = take_time(scan, &number, 0);
             return scan->rest.len > 0 ? BAD_SYNTAX : outcome;
         }
@@ -286,11 +308,13 @@ enum status sql_interval_parse(const struct sql_input *input, struct slice text,
     uint32_t fields = input->type.typmod < 0 ? 0 : (uint32_t)input->type.typmod >> 16;
     struct scan scan = {.rest = scan_trim(text), .out = &out->interval};
     if (fields == SQL_FIELDS_ALL) fields = 0;
+    scan.is_stored = sql_reads_stored_literal(input);
     if (input->clock && input->clock->interval_style == SQL_INTERVAL_STANDARD)
         scan.all_negative = has_only_leading_minus(scan.rest);
     enum outcome outcome = text.len > SQL_DATE_TEXT_MAX ? BAD_SYNTAX
                            : scan_take(&scan.rest, 'P') ? take_iso(&scan)
                                                         : take_parts(&scan, fields);
+    if (outcome == GOOD && scan.ambiguous && !scan.is_stored) outcome = BAD_SYNTAX;
     switch (outcome) {
     case GOOD:
         return STATUS_OK;

@@ -1,7 +1,13 @@
 /* sql_moment_read.c - dates and times as people write them.
  *
  * A text is numbers, words and signs in nearly any order. Numbers find their place by what was
- * there before them (take_number), the rest says what it is. Each part may come once. */
+ * there before them (take_number), the rest says what it is. Each part may come once.
+ *
+ * A text that PostgreSQL reads differently, or whose parts contradict each other, is marked as
+ * ambiguous and refused at the end. */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -14,14 +20,15 @@ enum outcome { GOOD, BAD_SYNTAX, OUT_OF_RANGE, WRONG_ORDER, BAD_DISPLACEMENT, NO
 enum part { YEAR = 1, MONTH = 2, DAY = 4, DATE = YEAR | MONTH | DAY, TIME = 8, ZONE = 16 };
 
 struct scan {
-    struct slice rest;
-    const uint8_t *start;
+    struct slice text, rest;
     enum sql_type type;
     const struct sql_clock *clock;
     struct sql_moment *out;
     unsigned seen; /* parts */
     bool month_is_word, short_year;
-    bool before_christ;
+    bool has_era, before_christ;
+    bool date_is_computed; /* from a day number, or a word such as "today" */
+    bool ambiguous;
     int half;          /* 1: AM, 2: PM */
     uint8_t separator; /* of the date's parts: always the same */
     const struct time_zone *zone;
@@ -38,6 +45,23 @@ static size_t take_digits(struct scan *scan, int32_t *value) {
         *value = *value > TOO_LARGE / 10 ? TOO_LARGE : *value * 10 + (scan->rest.data[len] - '0');
     scan->rest = slice_from(scan->rest, len);
     return len;
+}
+
+/* The byte before the last `len` bytes that were consumed, or 0. */
+static uint8_t byte_before(const struct scan *scan, size_t len) {
+    const uint8_t *at = scan->rest.data - len;
+    return at > scan->text.data ? at[-1] : 0;
+}
+
+static bool is_date_separator(uint8_t c) { return c == '-' || c == '/' || c == '.'; }
+
+/* A date with separators must have all three parts, or the 8 of "03/04 8PM" would be its year.
+ * The part has `len` bytes, and was just consumed. */
+static void check_date_goes_on(struct scan *scan, size_t len) {
+    unsigned seen = scan->seen & DATE;
+    bool is_second = seen == YEAR || seen == MONTH || seen == DAY;
+    scan->ambiguous |= is_second && is_date_separator(byte_before(scan, len)) &&
+                       !is_date_separator(scan_peek(scan->rest));
 }
 
 /* ---- names ---------------------------------------------------------------------------------- */
@@ -88,28 +112,21 @@ static enum outcome set(struct scan *scan, enum part part, int32_t value, size_t
 static enum outcome set_date(struct scan *scan, int64_t day) {
     struct civil_time *civil = &scan->out->civil, date = calendar_civil(day);
     scan->seen |= DATE;
+    scan->date_is_computed = true;
     civil->year = date.year;
     civil->month = date.month;
     civil->day = date.day;
     return GOOD;
 }
 
-/* .789, rounded to microseconds, which may make a whole second. */
-static int32_t take_fraction(struct scan *scan) {
-    int32_t value = 0, place = (int32_t)US_PER_SECOND / 10;
-    bool round_up = false;
-    for (bool first = true; is_digit(scan_peek(scan->rest));
-         scan->rest = slice_from(scan->rest, 1)) {
-        int32_t digit = scan_peek(scan->rest) - '0';
-        if (place > 0) {
-            value += digit * place;
-        } else if (first) {
-            round_up = digit >= 5;
-            first = false;
-        }
-        place /= 10;
-    }
-    return value + round_up;
+double sql_take_fraction(struct slice *rest) {
+    char text[64];
+    size_t len = 1;
+    while (len < rest->len && is_digit(rest->data[len]))
+        len++;
+    snprintf(text, sizeof(text), "0%.*s", (int)len, (const char *)rest->data);
+    *rest = slice_from(*rest, len);
+    return strtod(text, NULL);
 }
 
 static enum outcome set_time(struct scan *scan, int32_t hour, int32_t minute, int32_t second) {
@@ -119,7 +136,8 @@ static enum outcome set_time(struct scan *scan, int32_t hour, int32_t minute, in
     civil->hour = hour;
     civil->minute = minute;
     civil->second = second;
-    if (scan_take(&scan->rest, '.')) civil->microsecond = take_fraction(scan);
+    if (scan_peek(scan->rest) == '.') /* rounding may make a whole second */
+        civil->microsecond = (int32_t)rint(sql_take_fraction(&scan->rest) * US_PER_SECOND);
     return GOOD;
 }
 
@@ -153,14 +171,20 @@ static enum outcome take_number(struct scan *scan) {
     int32_t value;
     size_t len = take_digits(scan, &value);
     unsigned seen = scan->seen & DATE;
-    if (scan_take(&scan->rest, ':')) return clock_time(scan, value);
+    /* In 04/Mar/2024:08:05:00, the first colon separates the date from the time. */
+    bool ends_date = (seen == (DATE & ~DAY) || seen == (DATE & ~YEAR)) && scan->separator != 0 &&
+                     byte_before(scan, len) == scan->separator;
+    if (!ends_date && scan_take(&scan->rest, ':')) return clock_time(scan, value);
     bool hyphen = scan_peek(scan->rest) == '-' || scan_peek(scan->rest) == '/';
     bool is_time = scan->type == SQL_TIME && len == 4;
     if (seen == DATE || (seen == 0 && !hyphen && (len >= 6 || is_time)))
         return joined_number(scan, value, len);
+    if (seen != YEAR || len != 3) check_date_goes_on(scan, len);
     bool separated = hyphen || scan_peek(scan->rest) == '.';
     if (separated && seen != (DATE & ~DAY) && seen != (DATE & ~YEAR)) {
         if (scan->separator != 0 && scan->separator != scan_peek(scan->rest)) return BAD_SYNTAX;
+        /* To PostgreSQL, the 1.5 of "2024 1.5" is a number with a fraction. */
+        scan->ambiguous |= !hyphen && seen != 0 && scan->separator == 0 && !scan->month_is_word;
         scan->separator = scan_peek(scan->rest);
         (void)scan_take(&scan->rest, scan->separator);
     }
@@ -215,6 +239,7 @@ static bool take_special(struct scan *scan, struct slice word) {
     static const char *const days[] = {"yesterday", "today", "tomorrow"};
     for (int32_t i = 0; i < 3; i++) {
         if (!same(word, days[i])) continue;
+        scan->ambiguous |= (scan->seen & DATE) != 0;
         int64_t local = sql_to_local(sql_clock_zone(scan->clock), us);
         (void)set_date(scan, floor_divide(local, US_PER_DAY) + i - 1);
         return true;
@@ -224,11 +249,14 @@ static bool take_special(struct scan *scan, struct slice word) {
         out->civil = calendar_split(us + out->east_seconds * US_PER_SECOND);
     } else if (same(word, "epoch")) {
         out->civil = (struct civil_time){.year = 1970, .month = 1, .day = 1};
-    } else if (same(word, "infinity")) {
-        out->infinite = 1;
+        scan->ambiguous |= scan->type == SQL_TIME;
+    } else if (same(word, "infinity") || same(word, "-infinity")) {
+        out->infinite = scan_peek(word) == '-' ? -1 : 1;
     } else {
         return false;
     }
+    /* As in PostgreSQL, "infinity" overrides what precedes it. */
+    scan->ambiguous |= out->infinite != 1 && !slice_equal(word, scan_trim(scan->text));
     scan->seen |= DATE | TIME | ZONE;
     out->has_offset = true;
     return true;
@@ -242,7 +270,7 @@ static enum outcome take_month(struct scan *scan, int32_t month) {
     }
     scan->month_is_word = true;
     uint8_t next = scan_peek(scan->rest);
-    if ((next == '-' || next == '/' || next == '.') && (scan->seen & DATE) != (YEAR | DAY))
+    if (is_date_separator(next) && (scan->seen & DATE) != (YEAR | DAY))
         (void)scan_take(&scan->rest, next);
     return set(scan, MONTH, month, 2);
 }
@@ -255,6 +283,10 @@ static enum outcome take_zone(struct scan *scan, struct slice word) {
         scan->zone = NULL;
         return GOOD;
     }
+    /* To PostgreSQL, the h of 8h05 is a unit, and the Z of 2024-Mar-04Z is part of the date. */
+    scan->ambiguous |= word.len == 1 && is_digit(scan_peek(scan->rest));
+    scan->ambiguous |= scan->month_is_word && scan->separator != 0 && (scan->seen & TIME) == 0 &&
+                       is_digit(byte_before(scan, word.len));
     bool compound = false;
     while (scan->rest.len > 0 &&
            (is_letter(scan_peek(scan->rest)) || is_digit(scan_peek(scan->rest)) ||
@@ -275,6 +307,25 @@ static enum outcome take_zone(struct scan *scan, struct slice word) {
     return scan->zone != NULL ? GOOD : compound ? NO_SUCH_ZONE : BAD_SYNTAX;
 }
 
+/* AM, PM, BC, AD, or "allballs", which is midnight in UTC. */
+static enum outcome take_keyword(struct scan *scan, struct slice word) {
+    /* PostgreSQL takes the PM-05 of "8:05 PM-05" for the name of a zone. */
+    scan->ambiguous |= scan->rest.len > 1 && is_date_separator(scan_peek(scan->rest));
+    if (same(word, "allballs")) {
+        scan->out->has_offset = true;
+        return set_time(scan, 0, 0, 0);
+    }
+    if (sql_is_among(word, " am pm ")) {
+        scan->ambiguous |= scan->half != 0;
+        scan->half = same(word, "am") ? 1 : 2;
+    } else {
+        scan->ambiguous |= scan->has_era;
+        scan->has_era = true;
+        scan->before_christ = same(word, "bc");
+    }
+    return GOOD;
+}
+
 static enum outcome take_word(struct scan *scan) {
     size_t len = 0;
     while (len < scan->rest.len && is_letter(scan->rest.data[len]))
@@ -282,22 +333,17 @@ static enum outcome take_word(struct scan *scan) {
     struct slice word = slice_of(scan->rest.data, len);
     int32_t month = sql_month_by_name(word), value;
     scan->rest = slice_from(scan->rest, len);
-    if (month > 0) return take_month(scan, month);
+    if (month > 0) {
+        check_date_goes_on(scan, len);
+        return take_month(scan, month);
+    }
     if (is_weekday(word) || same(word, "at") || same(word, "on")) return GOOD;
     if (same(word, "t") && is_digit(scan_peek(scan->rest))) return GOOD; /* 1999-01-08T04:05 */
     if (same(word, "j") && is_digit(scan_peek(scan->rest)) && (scan->seen & DATE) == 0) {
-        (void)take_digits(scan, &value);
+        scan->ambiguous |= take_digits(scan, &value) > 9; /* the value is not exact */
         return set_date(scan, (int64_t)value - CALENDAR_JULIAN_DAY);
     }
-    if (same(word, "am") || same(word, "pm")) {
-        scan->half = same(word, "am") ? 1 : 2;
-        return GOOD;
-    }
-    if (same(word, "bc") || same(word, "ad")) {
-        scan->before_christ = same(word, "bc");
-        return GOOD;
-    }
-    if (same(word, "allballs")) return set_time(scan, 0, 0, 0);
+    if (sql_is_among(word, " am pm bc ad allballs ")) return take_keyword(scan, word);
     return take_special(scan, word) ? GOOD : take_zone(scan, word);
 }
 
@@ -312,15 +358,15 @@ static enum outcome take_parts(struct scan *scan) {
             outcome = take_number(scan);
         } else if (is_letter(c)) {
             outcome = take_word(scan);
-        } else if (sign && slice_equal(scan_trim(scan->rest), SLICE_LITERAL("-infinity"))) {
-            scan->out->infinite = -1;
+        } else if (sign && take_special(scan, scan_trim(scan->rest))) { /* -infinity */
             return GOOD;
         } else if (c < 0x20 || c >= 0x7f) {
             outcome = c >= '\t' && c <= '\r' ? GOOD : BAD_SYNTAX;
             scan->rest = slice_from(scan->rest, 1);
         } else {
-            bool attached = scan->rest.data > scan->start && scan->rest.data[-1] != ' ';
+            bool attached = byte_before(scan, 0) != 0 && byte_before(scan, 0) != ' ';
             scan->rest = slice_from(scan->rest, 1);
+            scan->ambiguous |= c == '.' && is_digit(scan_peek(scan->rest)); /* 08.05.06.123456 */
             if (c == '-' && attached && (scan->seen & TIME) == 0) return BAD_SYNTAX;
             if (sign) outcome = take_displacement(scan, c == '-');
         }
@@ -333,6 +379,7 @@ static enum outcome check_date(struct scan *scan) {
     struct civil_time *civil = &scan->out->civil;
     if (scan->before_christ) {
         if (civil->year < 1) return OUT_OF_RANGE;
+        scan->ambiguous |= scan->date_is_computed;
         civil->year = 1 - civil->year;
     } else if (scan->short_year) {
         civil->year += civil->year < CENTURY_TURNS ? 2000 : 1900;
@@ -407,12 +454,10 @@ static enum status report(enum outcome outcome, const struct scan *scan, struct 
 enum status sql_moment_read(const struct sql_input *input, struct slice text,
                             struct sql_moment *out, struct sql_error *error) {
     *out = (struct sql_moment){0};
-    struct scan scan = {.rest = text,
-                        .start = text.data,
-                        .type = input->type.type,
-                        .clock = input->clock,
-                        .out = out};
+    struct scan scan = {
+        .rest = text, .text = text, .type = input->type.type, .clock = input->clock, .out = out};
     enum outcome outcome = text.len > SQL_DATE_TEXT_MAX ? BAD_SYNTAX : take_parts(&scan);
     if (outcome == GOOD) outcome = check(&scan);
+    if (outcome == GOOD && scan.ambiguous && !sql_reads_stored_literal(input)) outcome = BAD_SYNTAX;
     return report(outcome, &scan, text, error);
 }

@@ -7,20 +7,26 @@
 
 #include "codec.h"
 #include "mem.h"
+#include "scan.h"
 #include "sql_catalog_store.h"
 
 #define TEMPORARY_PREFIX "pg_temp_%u_"
 
 /* One name from the list, folded unless it is quoted; NULL at the end. */
 static const char *next_name(char **at) {
-    char *from = *at + strspn(*at, " ,");
+    char *from = *at + strspn(*at, ", \t\n\v\f\r");
     char *name = from;
     bool quoted = *from == '"';
     if (*from == '\0') return NULL;
     if (quoted) from++;
     char *to = name;
-    for (; *from != '\0' && (quoted ? *from != '"' : *from != ',' && *from != ' '); from++)
+    for (; *from != '\0'; from++) {
+        if (quoted && from[0] == '"' && from[1] == '"')
+            from++;
+        else if (quoted ? *from == '"' : *from == ',' || is_blank(*from))
+            break;
         *to++ = !quoted && *from >= 'A' && *from <= 'Z' ? (char)(*from | 0x20) : *from;
+    }
     *at = *from == '\0' ? from : from + 1;
     *to = '\0';
     return name;

@@ -4,6 +4,8 @@
 #include "mem.h"
 #include "scan.h"
 #include "sql_copy_format.h"
+#include "sql_lexer.h"
+#include "sql_text.h"
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
@@ -198,7 +200,8 @@ static bool take_text(const struct sql_copy_format *format, char **at, const cha
     field->is_null = slice_equal(slice_of(begin, (size_t)(stop - begin)), format->null);
     for (in = begin; in < stop;) {
         char c = *in++;
-        *out++ = c == '\\' && in < stop ? unescape(&in, stop) : c;
+        if (c == '\\' && in == stop) break; /* the input ends with it */
+        *out++ = c == '\\' ? unescape(&in, stop) : c;
     }
     field->bytes = slice_of(begin, (size_t)(out - begin));
     *at += stop - begin + 1;
@@ -282,24 +285,41 @@ static enum status check_header(struct sql_copy_reader *reader, struct slice lin
     return STATUS_OK;
 }
 
+/* Does a line of the text format have a period after a backslash that is not itself escaped? */
+static bool contains_end_marker(struct slice line) {
+    const uint8_t *backslash;
+    while (line.len > 1 && (backslash = memchr(line.data, '\\', line.len - 1)) != NULL) {
+        if (backslash[1] == '.') return true;
+        line = slice_from(line, (size_t)(backslash - line.data) + 2);
+    }
+    return false;
+}
+
+/* The checks that a header must pass like any other line. NOT_FOUND: it is the end marker. */
+static enum status check_line(struct sql_copy_reader *reader, struct slice line,
+                              struct sql_error *error) {
+    if (!sql_text_valid(line)) return sql_text_check(line, error); /* slower, but says where */
+    reader->last_line = line;
+    bool has_line_end = line.data + line.len < reader->input.data + reader->at;
+    if (has_line_end && slice_equal(line, SLICE_LITERAL("\\."))) return STATUS_NOT_FOUND;
+    if (reader->format->kind == SQL_COPY_TEXT && contains_end_marker(line))
+        return sql_error_set(error, "22P04", "end-of-copy marker corrupt");
+    if (!reader->quoted) return STATUS_OK;
+    (void)sql_error_set(error, "22P04", "unterminated CSV quoted field");
+    return bad_line(line, error);
+}
+
 enum status sql_copy_next_text(struct sql_copy_reader *reader, struct arena *arena,
                                struct sql_copy_field *fields, struct sql_error *error) {
     struct slice line;
     reader->last_line = reader->header = (struct slice){0};
     TRY(find_line(reader, &line, error));
-    reader->last_line = line;
-    if (!reader->begun && reader->format->header != SQL_COPY_NO_HEADER) {
-        reader->begun = true;
-        TRY(check_header(reader, line, arena, fields, error));
-        enum status status = sql_copy_next_text(reader, arena, fields, error);
-        reader->header = line;
-        return status;
-    }
+    TRY(check_line(reader, line, error));
+    bool is_header = !reader->begun && reader->format->header != SQL_COPY_NO_HEADER;
     reader->begun = true;
-    if (slice_equal(line, SLICE_LITERAL("\\."))) return STATUS_NOT_FOUND;
-    if (reader->format->kind == SQL_COPY_TEXT && slice_has_prefix(line, SLICE_LITERAL("\\.")))
-        return sql_error_set(error, "22P04", "end-of-copy marker corrupt");
-    if (!reader->quoted) return split(reader, line, arena, fields, error);
-    (void)sql_error_set(error, "22P04", "unterminated CSV quoted field");
-    return bad_line(line, error);
+    if (!is_header) return split(reader, line, arena, fields, error);
+    TRY(check_header(reader, line, arena, fields, error));
+    enum status status = sql_copy_next_text(reader, arena, fields, error);
+    reader->header = line;
+    return status;
 }

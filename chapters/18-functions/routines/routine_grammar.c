@@ -63,9 +63,12 @@ static struct parser probe_of(const struct parser *parser, struct sql_error *ign
     return probe;
 }
 
+/* An expression that is stored, and bound later. Its $1 is not a parameter of the statement. */
 static const char *expression_text(struct parser *parser, const struct ast_expr **expr) {
     size_t begin = parser_begin(parser);
+    uint32_t outer_params = parser->param_count;
     *expr = parser_expr(parser);
+    parser->param_count = outer_params;
     return arena_string(parser->arena, parser_text_from(parser, begin));
 }
 
@@ -187,7 +190,9 @@ static bool function_option(struct parser *parser, struct ast_function *function
     } else if (at(parser, " cost rows ")) {
         function->has_rows |= at(parser, " rows ");
         parser_advance(parser);
-        (void)parser_primary(parser);
+        enum sql_token_kind kind = parser_peek(parser, 0)->kind;
+        if (kind != TOKEN_INTEGER && kind != TOKEN_NUMERIC) parser_syntax_error(parser);
+        parser_advance(parser);
     } else if (take(parser, " not ")) {
         expect(parser, " leakproof ");
     } else if (at(parser, " set reset ")) {

@@ -49,6 +49,36 @@ TEST("5", 0, a_timestamp_within_a_leap_second_falls_on_the_next_day) {
     arena_deinit(&arena);
 }
 
+/* PostgreSQL reads each of these as something that its writer did not mean. The values are those
+ * that release 0.11 gave the literals of stored definitions. */
+TEST("5", 0, ambiguous_text_is_refused_unless_it_was_stored) {
+    static const struct date_case cases[] = {
+        {"interval", "1.02:03:04", "01:04:16"},
+        {"interval", "0.00:00:01", "00:00:01"},
+        {"interval", "1-2.5", "1 year 2 mons 15 days"},
+        {"interval", "2:00 1.5 days", "1 day 14:00:00"},
+        {"interval", "PT04:05.5", "00:04:05.5"},
+        {"interval", "P1DT-04:05:06", "1 day -04:05:06"},
+        {"timestamp", "2024-03-04 8:05 PM-05", "2024-03-04 20:05:00"},
+        {"timestamp", "2024 03 04.08:05:06", "2024-03-04 08:05:06"},
+        {"timestamp", "2024-03-04 h05", "2024-03-04 00:00:00"},
+        {"timestamp", "epoch PM", "1970-01-01 12:00:00"},
+        {"date", "04-Mar2024", "2024-03-04"},
+        {"date", "2024-Mar-04Z", "2024-03-04"},
+        {"date", "2024 1.5", "2024-01-05"},
+        {"date", "2024-064 BC", "2024-03-04 BC"},
+    };
+    const struct sql_clock stored = {.reads_stored_literal = true};
+    struct arena arena;
+    arena_init(&arena, 0);
+    for (const struct date_case *c = cases; c < cases + ARRAY_LEN(cases); c++) {
+        assert_string_equal("!22007", read_and_print(&arena, NULL, c->type, c->text));
+        assert_string_equal(c->expected, read_and_print(&arena, &stored, c->type, c->text));
+    }
+    assert_string_equal("02:03:00", read_and_print(&arena, &stored, "interval", "2:03.0"));
+    arena_deinit(&arena);
+}
+
 TEST("5", 0, every_day_has_one_date) {
     int64_t day = -CALENDAR_JULIAN_DAY;
     for (int i = 0; i < 1000000; i++, day += 2711) {
