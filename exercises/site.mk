@@ -6,7 +6,8 @@ site_options = --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(fi
                $(if $(LIVE),--live) --repo-url="$(REPO_URL)"
 site:
 	@$(INSTALL_DEPS) exercises/tool/deps $(if $(LIVE),final/live/deps)
-	@$(MAKE) -s $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
+	@echo "  SITE  compiling $(if $(LIVE),the database for the browser,the recorder of the scenarios)"
+	@$(MAKE) $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
 	@CAIRN_BUILD=$(B) python3 -B exercises/tool/book.py $(site_options)
 
 .PHONY: site

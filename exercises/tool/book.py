@@ -128,7 +128,7 @@ def front_matter(settings):
 def written_pages():
     """What people read, from the root; neither what tests are made of nor what a learner keeps."""
     found = []
-    for pattern in ("*.md", "chapters/*/*.md", "chapters/*/solutions/*.md", "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
+    for pattern in ("README.md", "chapters/*/*.md", "chapters/*/solutions/*.md", "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
                     "exercises/project/*/*.md", "exercises/project/challenges/*/*.md",
                     "chapters/*.md"):
         found += [os.path.relpath(path, ROOT) for path in glob.glob(os.path.join(ROOT, pattern))]
@@ -352,11 +352,25 @@ def print_progress(text):
     print(f"  SITE  {text}", flush=True)
 
 
+class Handler(http.server.SimpleHTTPRequestHandler):
+    """Answers a wrong address with the site's 404.html, as GitHub Pages does."""
+
+    def send_error(self, code, message=None, explain=None):
+        if code == http.HTTPStatus.NOT_FOUND:
+            self.error_message_format = Path(self.directory, "404.html").read_text("utf-8").replace("%", "%%")
+        super().send_error(code, message, explain)
+
+    def log_message(self, *_):
+        pass
+
+
+def server_for(site, port):
+    return http.server.ThreadingHTTPServer(("127.0.0.1", port), functools.partial(Handler, directory=site))
+
+
 def serve(site, port):
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=site)
-    handler.func.log_message = lambda *_: None
     try:
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", port), handler)
+        server = server_for(site, port)
     except OSError as problem:
         sys.exit(f"make site: cannot listen on port {port} ({problem.strerror}); another one: make site PORT=8080")
     print(f"The website: http://127.0.0.1:{port}/   (ctrl-c ends it)", flush=True)

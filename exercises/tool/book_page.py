@@ -30,21 +30,33 @@ def opening(match, above):
     return f"{indent}{marks}{language}" + (f' title="{title}"' if title else "")
 
 
+def printed(lines):
+    """The output of one command. If it has columns, it scrolls on a narrow screen instead of wrapping (book.css)."""
+    text = html.escape("".join(f"{line}\n" for line in lines))
+    has_columns = sum(bool(re.search(r" \| |-\+-|\S  +\S", line)) for line in lines) > 1
+    return f'<span class="columns">{text}</span>' if has_columns else text
+
+
 def transcript(lines):
     """A console fence as HTML. Highlighters of shells know one prompt; here a person types at many, and what
     they type is what the reader looks for."""
     terminal = re.search(r'title="([^"]*)"', lines[0])
-    rows, goes_on = [], False
+    rows, output, goes_on = [], [], False
     for line in lines[1:-1]:
         typed = PROMPT.match(line) or goes_on and re.match(r"(> )(.*)", line)
         goes_on = bool(typed) and line.endswith("\\")
         if typed and typed.group(2):
-            rows.append(f'<span class="prompt">{html.escape(typed.group(1))}</span><b>{html.escape(typed.group(2))}</b>')
+            row = f'<span class="prompt">{html.escape(typed.group(1))}</span><b>{html.escape(typed.group(2))}</b>'
+        elif re.fullmatch(r"\^[CDZ]", line):
+            row = f"<b>{line}</b>"
         else:
-            rows.append(f"<b>{line}</b>" if re.fullmatch(r"\^[CDZ]", line) else html.escape(line))
+            output.append(line)
+            continue
+        rows.append(f"{printed(output)}{row}\n")
+        output = []
     title = f'<span class="filename">{terminal.group(1)}</span>' if terminal else ""
-    text = "\n".join(rows)
-    return f'\n<div class="highlight transcript">{title}<pre><code>{text}\n</code></pre></div>\n'
+    text = "".join(rows) + printed(output)
+    return f'\n<div class="highlight transcript">{title}<pre><code>{text}</code></pre></div>\n'
 
 
 def rendered(lines):

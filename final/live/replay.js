@@ -73,6 +73,8 @@
       this.slider.value = step;
       this.play(false);
       if (step <= count) this.offer();
+      else this.say.textContent = "The recording has ended.";
+      this.go.hidden = this.ended;
       if (this.ended || this.mode === "step") this.setMode("paused");
     }
 
@@ -82,7 +84,7 @@
       if (this.ended && mode !== "paused") this.rewind();
       this.mode = this.root.dataset.mode = mode;
       this.readUntil = 0;
-      this.toggle.textContent = mode === "paused" ? "Play" : "Pause";
+      this.toggle.textContent = mode !== "paused" ? "Pause" : this.ended ? "Replay" : "Play";
       this.wake();
     }
 

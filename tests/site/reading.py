@@ -59,7 +59,7 @@ def search_ranks_phrases_first_and_solutions_last(site):
         browser.open(os.path.join(site, "lib", "env.h.html"))
         browser.click(".open-search")
         results = results_for(browser, "write skew")
-        assert results[0].startswith("Chapters, 11. Transactions") and "Write skew" in results[0], results[0]
+        assert results[0].startswith("Chapters, 11. Transactions"), results[0]
         assert all("write skew" in result.lower().replace("-", " ") for result in results[:5]), results[:5]
         solutions = ["Solutions" in result or "Hints" in result for result in results_for(browser, "keep_asking")]
         assert any(solutions) and not all(solutions) and solutions == sorted(solutions), solutions
@@ -69,6 +69,44 @@ def search_ranks_phrases_first_and_solutions_last(site):
         results_for(browser, "memtable")
         browser.click(".search li a")
         browser.wait("location.pathname.endsWith('01-wal/1-memtable.html')", "the lesson on the memtable")
+        return browser.complaints()
+
+
+def search_puts_a_definition_before_its_mentions(site):
+    with Browser() as browser:
+        browser.open(os.path.join(site, "index.html"))
+        browser.click(".open-search")
+        for query, page in (("40001", "errors.html#retry"), ("SQLSTATE 40p01", "errors.html#retry"),
+                            ("--max-connections", "configuration.html#flags"), ("quorum", "04-raft/1-elections.html"),
+                            ("WAL", "01-wal/2-"), ("leases", "04-raft/8-leases.html")):
+            results_for(browser, query)
+            first = browser.script("return document.querySelector('.search li a').href")
+            assert page in first, (query, first)
+        assert "quorum a set of nodes" in results_for(browser, "quorum")[1]
+        return browser.complaints()
+
+
+def a_table_in_a_transcript_keeps_its_columns_on_a_phone(site):
+    with Browser(390, 844) as browser:
+        browser.open(os.path.join(site, "final", "docs", "tutorial.html"))
+        tables = browser.script("""return [...document.querySelectorAll('.transcript .columns')].map((table) => [
+            table.textContent.split('\\n').length - 1,
+            Math.round(table.clientHeight / parseFloat(getComputedStyle(table).lineHeight)),
+            table.scrollWidth > table.clientWidth])""")
+        assert any(scrolls for _, _, scrolls in tables), tables
+        assert all(lines == shown for lines, shown, _ in tables), tables
+        return browser.complaints()
+
+
+def a_tap_enlarges_a_diagram_on_a_phone(site):
+    scale = """const image = [...document.querySelectorAll('.diagram [src^=write-path]')].find((each) => each.width);
+        return image.getBoundingClientRect().width / image.naturalWidth"""
+    with Browser(390, 844) as browser:
+        browser.open(os.path.join(site, "diagrams", "index.html"))
+        for low, high in (1, 1), (0.3, 0.6):
+            browser.click(".diagram:has([src^=write-path]) a")
+            assert low <= round(browser.script(scale), 2) <= high
+            assert browser.script("return document.documentElement.scrollWidth") <= 390
         return browser.complaints()
 
 
@@ -102,6 +140,8 @@ def code_has_enough_contrast_in_both_themes(site):
 
 
 TESTS = [first_screen_has_one_button_that_begins_the_course, every_page_fits_a_phone,
+         search_puts_a_definition_before_its_mentions, a_table_in_a_transcript_keeps_its_columns_on_a_phone,
+         a_tap_enlarges_a_diagram_on_a_phone,
          search_ranks_phrases_first_and_solutions_last, the_menu_shows_the_current_page,
          the_footer_leads_from_the_last_lesson_to_the_next_chapter,
          code_has_enough_contrast_in_both_themes]

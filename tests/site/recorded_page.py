@@ -8,6 +8,7 @@ from cairntest.browser import ENTER, Browser
 WIDGET = "document.querySelector('.cairn-live')"
 PLACE = "document.querySelector('.controls span').textContent"
 LABELS = "[...document.querySelectorAll('.message text')].map((text) => text.textContent.replace(/ →|← /, ''))"
+ENDED = "The recording has ended."
 ELECTIONS = "chapters/04-raft/1-elections.html"
 
 
@@ -38,6 +39,7 @@ def recording_plays_pauses_steps_and_restarts(site):
             browser.wait(f"{LABELS}.includes('{label}')", f"a message with the label {label}")
         browser.wait(f"{PLACE} === 'The end'", "the end")
         assert sorted(browser.script(roles)) == sorted(before)
+        assert browser.script("return document.querySelector('.controls .play').textContent") == "Replay"
         return browser.complaints()
 
 
@@ -49,6 +51,9 @@ def every_recording_shows_what_its_scenario_expects_on_a_phone(site):
         for page, script in scripts.items():
             open_recording(browser, page)
             browser.script(f"while ({PLACE} !== 'The end') document.querySelector('.controls .step').click()")
+            last_step = html.unescape(script).rpartition("\n#")[2].strip()
+            if "\n" in last_step:  # it has commands, and so is not a closing remark
+                assert browser.script("return document.querySelector('.try').innerText.trim()") == ENDED, page
             shown = " ".join(browser.terminal().split())
             for expected in re.findall(r"^= (.*)", html.unescape(script).partition("#")[2], re.M):
                 assert all(" ".join(part.split()) in shown for part in expected.split("...")), (page, expected, shown)

@@ -1,4 +1,4 @@
-/* book.js - fits tables and films to the page, and remembers in this browser, and nowhere else, which pages were read to their end
+/* book.js - fits tables, diagrams and films to the page, and remembers in this browser, and nowhere else, which pages were read to their end
  * and where the reader is. */
 (() => {
   "use strict";
@@ -40,6 +40,30 @@
     }
   }
 
+  const pictureOf = (diagram) => [...diagram.querySelectorAll("img")].find((image) => image.offsetParent);
+
+  function fitDiagrams() {
+    for (const diagram of document.querySelectorAll(".diagram")) {
+      if (pictureOf(diagram)?.naturalWidth > diagram.clientWidth) diagram.dataset.size ??= "reduced";
+      else delete diagram.dataset.size;
+    }
+  }
+
+  /* A phone would shrink the picture's own file to the screen again, so the diagram grows in place, around the point that was tapped. */
+  function toggleDiagram(event) {
+    const diagram = event.target.closest(".diagram[data-size]");
+    if (!diagram || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    const frame = diagram.querySelector("a"), share = (event.clientX - frame.getBoundingClientRect().left) / frame.clientWidth;
+    diagram.dataset.size = diagram.dataset.size === "full" ? "reduced" : "full";
+    frame.scrollLeft = share * frame.scrollWidth - frame.clientWidth / 2;
+  }
+
+  function fit() {
+    fitTables();
+    fitDiagrams();
+  }
+
   /* The theme limits the menu's height some time after the page has loaded. */
   function showCurrentPageInMenu() {
     const menu = document.querySelector(".md-sidebar--primary .md-sidebar__scrollwrap");
@@ -57,9 +81,10 @@
   });
 
   let fittedWidth = innerWidth;
-  addEventListener("resize", () => { if (fittedWidth !== innerWidth) fitTables(); fittedWidth = innerWidth; });
-  addEventListener("toggle", fitTables, true); // a table in a fold has no width until the fold opens
-  addEventListener("load", fitTables);
+  addEventListener("resize", () => { if (fittedWidth !== innerWidth) fit(); fittedWidth = innerWidth; });
+  addEventListener("toggle", fit, true); // a table in a fold has no width until the fold opens
+  addEventListener("load", fit);
+  addEventListener("click", toggleDiagram);
   showCurrentPageInMenu();
   mark();
   if (isLesson) {

@@ -1,7 +1,7 @@
 /* search.js - searches the index of book_search.py, which is loaded when the dialog first opens.
  *
- * A page matches if one of its sections has every word of the query. The manual comes first for a flag, a SQLSTATE or one of
- * its titles. Then come the pages that have the words as a phrase, and solutions are last. */
+ * A page matches if one of its sections has every word of the query. Pages that define the query come before those that only
+ * mention it (see tierOf), and the number of mentions decides within a tier. */
 (() => {
   "use strict";
   const assets = new URL(".", document.currentScript.src);
@@ -14,37 +14,61 @@
     return element;
   }
 
+  const stemsOf = (text) => (text.match(/[\p{L}\p{N}]+/gu) ?? []).map((word) => word.replace(/(?<=.{3})s$/i, ""));
+
   /* A word matches at the start of a word, in singular or plural. Punctuation only separates words. */
   function patternsOf(query) {
-    const stems = (query.match(/[\p{L}\p{N}]+/gu) ?? []).map((word) => word.replace(/(?<=.{3})s$/i, ""));
+    const stems = stemsOf(query.replace(/^\s*sqlstate\s+(?=\w{5}\s*$)/i, ""));
     const pattern = (source) => new RegExp(`(?<![a-z0-9])${source}[a-z]*`, "gi");
-    return { words: stems.map(pattern), phrase: pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}")), isLookUp: FLAG_OR_SQLSTATE.test(query) };
+    const phrase = pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}"));
+    return { words: stems.map(pattern), phrase, term: stems.join(" ").toLowerCase(), isLookUp: FLAG_OR_SQLSTATE.test(query) };
   }
 
   const count = (text, pattern) => text.match(pattern)?.length ?? 0;
 
-  function matchOf(page, { words, phrase, isLookUp }) {
+  /* The first of these that holds. */
+  function tierOf(page, { isLookUp, hasPhrase, inTitle, defines, introduces }) {
+    const isManual = page.kind === "manual", isSolution = page.kind === "solution";
+    return [
+      isManual && isLookUp && defines, // the row of a flag or a SQLSTATE
+      isManual && hasPhrase && (isLookUp || inTitle),
+      introduces, // the lesson that the glossary names
+      defines,
+      !isSolution && hasPhrase,
+      !isSolution,
+      hasPhrase,
+      true,
+    ].findIndex(Boolean);
+  }
+
+  function matchOf(page, { words, phrase, term, isLookUp }) {
     const sections = page.sections.filter(([, heading, text]) => words.every((word) => `${heading} ${text}`.search(word) >= 0));
     if (!sections.length) return null;
     const scores = sections.map(([, heading, text]) => 5 * count(heading, phrase) + count(text, phrase));
     const total = scores.reduce((sum, score) => sum + score);
-    const score = Math.log2(1 + (total || sections.length)) + 4 * Math.sign(count(page.title, phrase)) + (page.kind === "lesson" ? 1.5 : 0);
-    const isReference = page.kind === "manual" && total && (isLookUp || count(page.title, phrase));
-    const tier = isReference ? -1 : (page.kind === "solution" ? 2 : 0) + (total ? 0 : 1);
-    return { page, tier, score, section: sections[scores.indexOf(Math.max(...scores))], marked: total ? phrase : words[0] };
+    const inTitle = count(page.title, phrase) > 0;
+    const score = Math.log2(1 + (total || sections.length)) + (inTitle ? 4 : 0) + (page.kind === "lesson" ? 1.5 : 0);
+    const isTerm = (name) => stemsOf(name).join(" ").toLowerCase() === term;
+    const [defines, number, offset] = page.defines.find(([name]) => isTerm(name)) ?? [];
+    const introduces = page.introduces.some(isTerm);
+    const tier = tierOf(page, { isLookUp, hasPhrase: total > 0, inTitle, defines, introduces });
+    const best = introduces && total ? scores.findIndex(Boolean) : scores.indexOf(Math.max(...scores));
+    const section = defines && !inTitle ? page.sections[number] : sections[best];
+    return { page, tier, score, section, offset: inTitle ? undefined : offset, marked: total ? phrase : words[0] };
   }
 
-  function excerpt(text, pattern) {
+  /* From the offset of a definition, or else from shortly before the first match. */
+  function excerpt(text, pattern, offset) {
     const from = Math.max(0, text.search(pattern) - EXCERPT_BEFORE);
-    const start = from && text.indexOf(" ", from) + 1;
+    const start = offset ?? (from && text.indexOf(" ", from) + 1);
     const parts = text.slice(start, start + EXCERPT_LENGTH).split(new RegExp(`(${pattern.source})`, "i"));
     return make("p", {}, start ? "… " : "", ...parts.map((part, i) => (i % 2 ? make("mark", {}, part) : part)), " …");
   }
 
-  function result({ page, section: [anchor, heading, text], marked }) {
+  function result({ page, section: [anchor, heading, text], offset, marked }) {
     const isTop = heading === page.sections[0][1];
     return make("li", {}, make("a", { href: new URL(`../${page.address}${isTop ? "" : "#" + anchor}`, assets), onclick: () => dialog.close() },
-      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text || (page.sections[1]?.[2] ?? ""), marked)));
+      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text || (page.sections[1]?.[2] ?? ""), marked, offset)));
   }
 
   function search() {
