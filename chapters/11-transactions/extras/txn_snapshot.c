@@ -1,11 +1,19 @@
 /* txn_snapshot.c - see txn_snapshot.h. */
 #include "txn_snapshot.h"
 
+#include <assert.h>
+
 #include "txn_internal.h"
 
 void txn_snapshot_set_pinned(struct txn *txn, bool pinned) { txn->is_pinned = pinned; }
 
 bool txn_snapshot_is_pinned(const struct txn *txn) { return txn->is_pinned; }
+
+void txn_snapshot_record(struct txn *txn, struct slice start, struct slice end) {
+    assert(txn->isolation != TXN_READ_COMMITTED);
+    if (txn_owns(txn, start, NULL)) return;
+    read_set_add_range(txn->isolation == TXN_SNAPSHOT ? &txn->seen : &txn->reads, start, end);
+}
 
 void txn_snapshot_renew(struct txn *txn) {
     if (txn->isolation == TXN_READ_COMMITTED && !txn->is_pinned) txn->read_timestamp = 0;

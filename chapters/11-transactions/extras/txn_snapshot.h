@@ -18,6 +18,10 @@
 void txn_snapshot_set_pinned(struct txn *txn, bool pinned);
 bool txn_snapshot_is_pinned(const struct txn *txn);
 
+/* Records a span that was read with TXN_LOOSE, as if it had been read without. Once that is done
+ * for all such reads, the snapshot needs no pin. Not for TXN_READ_COMMITTED. */
+void txn_snapshot_record(struct txn *txn, struct slice start, struct slice end);
+
 /* At TXN_READ_COMMITTED, lets the next read choose a new snapshot, unless this one is pinned. */
 void txn_snapshot_renew(struct txn *txn);
 

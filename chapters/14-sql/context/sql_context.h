@@ -29,17 +29,17 @@ struct sql_refreshing {
 
 /* The state of one statement. A statement that runs within another has its own frame. */
 struct sql_statement_frame {
-    const struct sql_statement_frame *outer; /* NULL: it is the client's statement */
-    struct sql_system *system;               /* its snapshot for pg_catalog; or NULL */
-    struct sql_lock_waits *lock_waits;       /* what pg_blocking_pids has collected; or NULL */
-    struct sql_copy *copy;                   /* NULL unless it is a COPY */
-    struct sql_references *references;       /* foreign-key work due when it ends */
-    const struct sql_load *load;             /* of the rows that it is inserting; or NULL */
-    struct sql_trigger_log *trigger_log;     /* sql_triggers.h; NULL unless it writes rows */
-    bool runs_inner;                         /* a statement of sql_inner.h */
-    bool keeps_reads;                        /* its reads are validated at the commit */
-    bool loose_reads;     /* its reads are never validated; overrides keeps_reads */
-    bool functions_wrote; /* a function that it has called has written to a table */
+    struct sql_statement_frame *outer;   /* NULL: it is the client's statement */
+    struct sql_system *system;           /* its snapshot for pg_catalog; or NULL */
+    struct sql_lock_waits *lock_waits;   /* what pg_blocking_pids has collected; or NULL */
+    struct sql_copy *copy;               /* NULL unless it is a COPY */
+    struct sql_references *references;   /* foreign-key work due when it ends */
+    const struct sql_load *load;         /* of the rows that it is inserting; or NULL */
+    struct sql_trigger_log *trigger_log; /* sql_triggers.h; NULL unless it writes rows */
+    bool runs_inner;                     /* a statement of sql_inner.h */
+    bool keeps_reads;                    /* its reads are validated at the commit */
+    bool loose_reads;                    /* its reads are not validated; overrides keeps_reads */
+    const struct bound_statement *inner_query; /* what runs_inner runs, once it is bound */
     /* Saved while another frame is on top of this one: */
     struct sql_catalog_pins *pins;
     bool loose_catalog, snapshot_was_pinned;

@@ -11,8 +11,8 @@
 #include "sql_path.h"
 #include "sql_references.h"
 #include "sql_run.h"
+#include "sql_shards.h"
 #include "sql_system.h"
-#include "sql_walk.h"
 #include "txn_locks.h"
 #include "txn_snapshot.h"
 
@@ -35,6 +35,29 @@ void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame
     context->catalog.loose = outer->loose_catalog;
     txn_snapshot_set_pinned(context->txn, outer->snapshot_was_pinned);
     sql_references_add(context, unsettled);
+}
+
+static void record_tables(struct txn *txn, const struct bound_statement *bound) {
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        const struct sql_table *table = bound->accesses[i].table;
+        if (!sql_has_rows(table) || sql_system_is(table)) continue;
+        buf_clear(&start);
+        buf_clear(&end);
+        sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
+        txn_snapshot_record(txn, buf_slice(&start), buf_slice(&end));
+    }
+    buf_deinit(&start);
+    buf_deinit(&end);
+}
+
+void sql_frame_end_loose_reads(struct sql_context *context) {
+    if (txn_isolation_level(context->txn) == TXN_READ_COMMITTED) return;
+    for (struct sql_statement_frame *at = context->frame.outer; at; at = at->outer) {
+        if (at->loose_reads && at->inner_query) record_tables(context->txn, at->inner_query);
+        at->loose_reads = at->snapshot_was_pinned = false;
+    }
+    txn_snapshot_set_pinned(context->txn, false);
 }
 
 static enum status find_rows(struct sql_context *context,
@@ -108,22 +131,6 @@ static enum status prepare(struct sql_context *context, struct sql_prepared *pre
     return STATUS_OK;
 }
 
-/* A statement with loose reads is serialized at its snapshot. That does not hold for what its
- * functions have written, so a serializable commit then validates the tables after all. */
-static enum status validate_if_functions_wrote(struct sql_context *context,
-                                               const struct bound_statement *bound,
-                                               struct sql_error *error) {
-    if (!context->frame.loose_reads || !context->frame.functions_wrote ||
-        txn_isolation_level(context->txn) != TXN_SERIALIZABLE)
-        return STATUS_OK;
-    for (uint32_t i = 0; i < bound->access_count; i++) {
-        const struct sql_table *table = bound->accesses[i].table;
-        if (sql_has_rows(table) && !sql_system_is(table))
-            TRY(sql_watch_rows(context->txn, table, error));
-    }
-    return STATUS_OK;
-}
-
 struct inner_run {
     struct sql_context *context;
     struct sql_prepared *prepared;
@@ -139,6 +146,7 @@ static enum status run_statement(void *arg, struct sql_error *error) {
     struct sql_execution_request request = {
         .prepared = prepared, .values = inner->values, .memory = inner->arena->budget};
     TRY(prepare(context, prepared, inner, error));
+    context->frame.inner_query = prepared->bound;
     inner->by_predicate &= filters_rows(prepared->plan);
     context->frame.keeps_reads = !inner->by_predicate && !inner->unvalidated;
     if (inner->checks_privileges)
@@ -147,8 +155,7 @@ static enum status run_statement(void *arg, struct sql_error *error) {
     enum status status = sql_dml_execute(context, &request, &inner->rows, &returned, error);
     sql_catalog_view_keep(&context->catalog, &prepared->pins);
     sql_run_free(returned);
-    TRY(status);
-    return validate_if_functions_wrote(context, prepared->bound, error);
+    return status;
 }
 
 enum status sql_inner_become(struct sql_context *context, uint32_t role,

@@ -46,6 +46,11 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
  * pop hands the foreign keys that are still unsettled to that one. Neither suspends. */
 void sql_frame_push(struct sql_context *context, struct sql_statement_frame *outer);
 void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame *outer);
+/* Call it before a function writes, locks or changes the schema. A statement with loose reads is
+ * serialized at its snapshot, which is wrong for such effects, and they may need to move that
+ * snapshot. So the statements around this one record the tables that they read after all, and
+ * unpin it. At READ COMMITTED the function has its own snapshot, and this does nothing. */
+void sql_frame_end_loose_reads(struct sql_context *context);
 
 /* Makes `role` the current user, to evaluate what that role has stored. After success,
  * sql_inner_return must follow within the statement. May suspend. */

@@ -48,6 +48,9 @@ void sql_portals_close(struct sql_session *session, enum sql_portals which);
 enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
                                    const char *command, struct arena *arena,
                                    struct sql_error *error) MUST_CHECK;
+/* Does an open cursor, or a statement around the running one, read the table? A statement must be
+ * running. */
+bool sql_portals_read_table(const struct sql_session *session, const struct sql_table *table);
 /* A transaction commits: what is to outlive it does. */
 void sql_portals_hold(struct sql_session *session);
 /* Those that were made behind so many savepoints, or more. */

@@ -120,7 +120,6 @@ enum status routine_nested_begin(struct routine_nested *nested, struct sql_conte
     *nested = (struct routine_nested){.context = context,
                                       .prepared = prepared,
                                       .is_volatile = is_volatile,
-                                      .writes_begun = context->writes_begun,
                                       .hides_rows = context->identity.hides_rows};
     sql_frame_push(context, &nested->outer);
     if (is_volatile) nested->snapshot = txn_snapshot_push(context->txn);
@@ -129,6 +128,9 @@ enum status routine_nested_begin(struct routine_nested *nested, struct sql_conte
     TRY(sql_access_find_user_schema(context, error));
     TRY(sql_prepared_bind(sql_session_of(context), prepared, error));
     if (is_volatile && prepared->bound) TRY(check_not_loading(context, prepared->bound, error));
+    if (writes(prepared) || sql_statement_writes_as(prepared->statement) ||
+        prepared->statement->kind == AST_LOCK_TABLE)
+        sql_frame_end_loose_reads(context);
     return authorize(nested, error);
 }
 
@@ -136,7 +138,6 @@ void routine_nested_end(struct routine_nested *nested) {
     struct sql_context *context = nested->context;
     if (nested->is_volatile) txn_snapshot_pop(context->txn, nested->snapshot);
     sql_frame_pop(context, &nested->outer);
-    context->frame.functions_wrote |= context->writes_begun != nested->writes_begun;
     context->identity.hides_rows |= nested->hides_rows;
 }
 

@@ -29,7 +29,6 @@ struct routine_nested {
     struct sql_prepared *prepared;
     bool is_volatile;
     struct txn_snapshot snapshot;
-    uint64_t writes_begun;
     struct sql_statement_frame outer;
     bool hides_rows;
 };
