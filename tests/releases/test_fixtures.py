@@ -4,8 +4,8 @@ import shutil
 
 from cairntest.check import equal, test, within
 from cairntest.processes import CAIRN, run_program, temporary_directory, until
-from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NEWEST,
-                      RELEASE_0_10, RELEASE_0_11, cairn, check_keys, cluster_of, expected, fingerprint,
+from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NOT_UPGRADED,
+                      RELEASE_0_10, RELEASE_0_11, UPGRADED, cairn, check_keys, cluster_of, expected, fingerprint,
                       for_later_releases, levels, run_checks, unpack, write_keys)
 from stored_json import check_documents
 
@@ -21,15 +21,16 @@ def directories_of_release_n_open_on_every_engine(release, _level):
             equal(expected(release), run_checks(release, cluster[nodes]), layout)
             check_keys(cluster[nodes])
             check_documents(cluster[nodes], "samples", "p")
-            until(f"{layout}: all are raised", lambda: levels(cluster) == [(NEWEST,) * 3] * nodes)
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [NOT_UPGRADED] * nodes)
             cairn(cluster, 0, "check")
 
 
 @for_later_releases
-def a_cluster_of_release_n_needs_no_upgrade_and_survives_a_crash_with_two_of_its_nodes(release, _level):
+def a_cluster_of_release_n_is_upgraded_and_survives_a_crash_with_two_of_its_nodes(release, _level):
     with cluster_of("", directory=unpack(release, "three")) as cluster:
-        until("the nodes know their new addresses", lambda: levels(cluster) == [(NEWEST,) * 3] * 3)
-        within(cairn(cluster, 0, "cluster", "upgrade"), "already")
+        until("the nodes know their new addresses", lambda: levels(cluster) == [NOT_UPGRADED] * 3)
+        cairn(cluster, 0, "cluster", "upgrade")
+        equal([UPGRADED] * 3, levels(cluster))
         cluster.kill_all()
         cluster[1].start()
         equal(expected(release), run_checks(release, cluster[3].start().await_serving()))
@@ -77,7 +78,7 @@ def an_old_index_whose_function_now_calls_an_overload_serves_no_query_until_it_i
 def a_backup_of_release_n_restores_whole(release, _level):
     with cluster_of("", 1) as cluster:
         cairn(cluster, 0, "restore", f"--from={FIXTURES / release / 'backup'}")
-        equal([(NEWEST,) * 3], levels(cluster))
+        equal([UPGRADED], levels(cluster))
         equal(expected(release), run_checks(release, cluster[1]))
         check_keys(cluster[1])
         cairn(cluster, 0, "check")
@@ -98,7 +99,7 @@ def directories_of_release_0_2_open_on_every_engine():
         with cluster_of("", nodes, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
             equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[nodes]), layout)
             check_documents(cluster[nodes], "samples", "p")
-            until(f"{layout}: all are raised", lambda: levels(cluster) == [(NEWEST,) * 3] * nodes)
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [NOT_UPGRADED] * nodes)
             cairn(cluster, 0, "check")
 
 
@@ -153,7 +154,7 @@ def one_directory_of_an_old_cluster_is_recovered():
         equal(0, code, text)
         with cluster_of("", 1, directory=new) as cluster:
             equal(expected(release), run_checks(release, cluster[1]))
-            equal([(NEWEST,) * 3], levels(cluster))
+            equal([NOT_UPGRADED], levels(cluster))
 
 
 @test

@@ -4,8 +4,8 @@ import os
 from cairntest.bank import LedgerBank
 from cairntest.check import equal, within
 from cairntest.processes import TABLES, until
-from releases import (LAST_RELEASE, NEWEST, ReleaseNode, cairn, check_keys, cluster_of, expected, levels, run_checks,
-                      run_script, truncate_log, with_binaries, write_keys)
+from releases import (LAST_RELEASE, LOWEST, NOT_UPGRADED, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of,
+                      expected, levels, run_checks, run_script, truncate_log, with_binaries, write_keys)
 
 ROUNDS = int(os.environ.get("RELEASES_ROUNDS", "1"))
 OLD, NEW = LAST_RELEASE, ""
@@ -69,7 +69,10 @@ def three_nodes_roll_forward_and_back_without_losing_a_transfer():
             cairn(cluster, 0, "sql", "-c", f"ANALYZE {name}")
         with LedgerBank(cluster) as bank:
             roll(cluster, bank, [NEW, OLD] * ROUNDS + [NEW], load_and_change_a_key)
-            equal([(NEWEST,) * 3] * 3, levels(cluster))
+            equal([NOT_UPGRADED] * 3, levels(cluster))
+            cairn(cluster, 0, "cluster", "upgrade")
+            equal([UPGRADED] * 3, levels(cluster))
+            bank.await_progress()
             within(cairn(cluster, 0, "cluster", "upgrade"), "already")
         for node in cluster.nodes:
             bank.audit(node)
@@ -120,4 +123,5 @@ def founders_of_both_releases_share_their_tables():
             run_script(OLD, "tail.sql", cluster[2])
             for node in cluster.nodes:
                 equal(expected(OLD), run_checks(OLD, node))
-            equal([(NEWEST,) * 3] * 3, levels(cluster))
+            equal([(LOWEST, LOWEST)] * 3, [row[1:] for row in levels(cluster)])
+            within(cairn(cluster, 1, "cluster", "upgrade"), f"supports only feature level {LOWEST}")

@@ -5,7 +5,7 @@
 #include "sim_client.h"
 
 enum { FOUNDERS = 3 };
-/* The nodes have a lowest level below that of the product, so that there are two. */
+/* The tests set the nodes' lowest level, so that there are two even if the product has one. */
 enum { OLD = FEATURE_LEVEL_MAX - 1, NEW = FEATURE_LEVEL_MAX };
 #define SETTLE_NS (8 * NS_PER_S) /* more than two fetches of the registry */
 
