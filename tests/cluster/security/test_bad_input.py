@@ -419,6 +419,7 @@ def empty_nodes_without_found_create_no_cluster_and_name_the_flag():
         node.start()
     for node in cluster.nodes:
         until("the advice", lambda: "with --found instead of --join" in node.log_text())
+    for node in cluster.nodes:
         node.kill()
 
 
