@@ -115,7 +115,8 @@ static struct replica *take_due(struct replica_set *set) {
 static void apply_entry(struct replica *replica, uint64_t index, struct buf *scratch) {
     struct replica_set *set = replica->set;
     struct raft_entry entry;
-    if (!raft_entry_at(replica->raft, index, &entry)) assert(!"the log has no such entry");
+    bool is_in_log = raft_entry_at(replica->raft, index, &entry);
+    assert(is_in_log && "the log has no such entry");
     if (entry.type == RAFT_ENTRY_NORMAL ||
         (entry.type == RAFT_ENTRY_CONFIGURATION && entry.size_bytes > 0)) {
         bool own = replica->proposals != NULL && replica->proposals->index <= index &&
