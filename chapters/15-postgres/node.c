@@ -11,6 +11,7 @@
 #include "group_process.h"
 #include "kv.h"
 #include "leader_commands.h"
+#include "leader_draw.h"
 #include "line_editor.h"
 #include "mem.h"
 #include "mvcc.h"
@@ -39,6 +40,7 @@ struct node {
     struct replica_set *replicas;
     struct mvcc_store mvcc;
     struct leader_commands commands;
+    struct leader_draws draws;
     struct kv *kv;
     struct txn_manager *txns;
     struct co_pool *coroutines;
@@ -112,6 +114,7 @@ static void open_store(struct node *node) {
     mvcc_store_init(&node->mvcc, &options, 0);
     node->mvcc.digester = &sql_digester;
     leader_commands_register(&node->commands, &node->mvcc, node->metrics);
+    leader_draws_register(&node->draws, node->mvcc.store);
 }
 
 static enum status open_replica(struct node *node, struct error *error) {
@@ -202,6 +205,7 @@ static void node_close(struct node *node) {
     kv_local_free(node->kv);
     replica_set_free(node->replicas);
     mvcc_store_deinit(&node->mvcc);
+    leader_draws_forget(&node->draws);
     ticket_local_free(node->tickets);
     engine_close(node->engine);
     log_store_close(node->log);

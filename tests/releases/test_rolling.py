@@ -4,6 +4,7 @@ import os
 from cairntest.bank import LedgerBank
 from cairntest.check import equal, within
 from cairntest.processes import TABLES, until
+from cairntest.serials import Serials
 from releases import (LAST_RELEASE, LOWEST, NOT_UPGRADED, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of,
                       expected, levels, run_checks, run_script, truncate_log, with_binaries, write_keys)
 
@@ -79,6 +80,19 @@ def three_nodes_roll_forward_and_back_without_losing_a_transfer():
             equal(expected(OLD), run_checks(OLD, node))
             check_keys(node)
         cairn(cluster, 0, "check")
+
+
+@with_binaries
+def no_serial_key_is_given_twice_in_a_rolling_upgrade():
+    with cluster_of(OLD) as cluster, Serials(cluster) as serials:
+        for node in cluster.nodes:
+            serials.await_progress()
+            replace(node, NEW)
+        cairn(cluster, 0, "cluster", "upgrade")
+        for node in cluster.nodes:
+            serials.await_progress()
+            replace(node, NEW)
+        serials.await_progress()
 
 
 @with_binaries

@@ -44,6 +44,7 @@ enum {
     X(DATA, TXN_CHASE, 30)                                                                         \
     X(DATA, TXN_UNLOCK, 31)                                                                        \
     X(DATA, TXN_LOCKS, 60)                                                                         \
+    X(DATA, TXN_DRAW, 61)                                                                          \
     X(DATA, MVCC_CLEAR, 75)                                                                        \
     X(DEMO, PLAIN_GET, 0x801)                                                                      \
     X(DEMO, PLAIN_SCAN, 0x802)                                                                     \

@@ -4,12 +4,14 @@
 #include "codec.h"
 #include "leader_check.h"
 #include "leader_commands.h"
+#include "leader_draw.h"
 #include "mem.h"
 
 struct data_range {
     struct env *env;
     struct mvcc_store mvcc;
     struct leader_commands commands;
+    struct leader_draws draws;
     struct mvcc_collector *old_versions;
     struct leader_collector *records; /* these two from data_range_serve on */
     struct leader_resolver *undecided;
@@ -33,6 +35,7 @@ static void *open(void *arg, const struct range_descriptor *range) {
     data->mvcc.shelf.cache = data->mvcc.sampled.cache = parts->row_cache;
     leader_commands_register(&data->commands, &data->mvcc, parts->metrics);
     data->commands.budget = &parts->budget;
+    leader_draws_register(&data->draws, data->mvcc.store);
     store_held_count_in(data->mvcc.store, &parts->budget.usage);
     if (parts->extend != NULL) parts->extend(parts->extend_arg, data->mvcc.store);
     data->env = parts->env;
@@ -64,6 +67,7 @@ static struct store *store_of(void *data) { return ((struct data_range *)data)->
 static enum status widened(void *arg, struct error *error) {
     struct data_range *data = arg;
     data->commands.floor_term = 0;
+    leader_draws_forget(&data->draws);
     return mvcc_store_reload(&data->mvcc, error);
 }
 
@@ -77,6 +81,7 @@ static void stop(void *arg) {
 static void free_data(void *arg) {
     struct data_range *data = arg;
     mvcc_store_deinit(&data->mvcc);
+    leader_draws_forget(&data->draws);
     mem_free(data);
 }
 

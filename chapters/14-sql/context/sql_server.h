@@ -49,9 +49,10 @@ struct sql_server {
     struct span_rules_call *rules_call;
     struct sql_retention *retention;
     struct sql_sequence_waiter *sequence_queue;
-    struct sql_offload_turn *offload_queue; /* the first one has the worker thread */
-    struct sql_counters *counters;          /* sql_counters.h */
-    int64_t started_us;                     /* as a timestamptz */
+    struct sql_sequence_usage *sequence_usage; /* by ID */
+    struct sql_offload_turn *offload_queue;    /* the first one has the worker thread */
+    struct sql_counters *counters;             /* sql_counters.h */
+    int64_t started_us;                        /* as a timestamptz */
     struct counter *statements, *errors, *retries, *descriptors_read;
     struct histogram *latency_ns;
     void *plugin_states[SQL_PLUGINS_MAX];

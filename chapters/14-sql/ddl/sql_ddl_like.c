@@ -65,7 +65,7 @@ static const struct ast_type *type_of(struct arena *arena, const struct sql_tabl
 static enum status copy_identity(struct ddl *ddl, const struct sql_table_column *column,
                                  struct ast_column_def *def) {
     struct sql_sequence sequence;
-    TRY(sql_sequence_read(ddl->catalog->txn, column->sequence_id, 0, &sequence, ddl->error));
+    TRY(sql_sequence_read(ddl->catalog->txn, column->sequence_id, 0, &sequence, NULL, ddl->error));
     struct ast_sequence_options options = {
         .increment = {.written = true, .value = sequence.increment},
         .minimum = {.written = true, .value = sequence.minimum},

@@ -3,6 +3,7 @@
 
 #include "kv.h"
 #include "leader_commands.h"
+#include "leader_draw.h"
 #include "mem.h"
 #include "solo_node.h"
 #include "sql_digest.h"
@@ -12,6 +13,7 @@ enum { COROUTINES_MAX = 1024 };
 struct sql_solo {
     struct solo_node node;
     struct leader_commands commands;
+    struct leader_draws draws;
     struct kv *kv;
     struct txn_manager *txns;
     struct co_pool *coroutines;
@@ -60,6 +62,7 @@ enum status sql_solo_open_with(const struct sql_server_options *server, const ch
     }
     solo->node.mvcc.digester = &sql_digester;
     leader_commands_register(&solo->commands, &solo->node.mvcc, solo->node.metrics);
+    leader_draws_register(&solo->draws, solo->node.mvcc.store);
     make_server(solo, engine->dir, server);
     solo_node_lead(&solo->node);
     *out = solo;
@@ -73,6 +76,7 @@ void sql_solo_close(struct sql_solo *solo) {
     co_pool_free(solo->coroutines);
     txn_manager_free(solo->txns);
     solo_node_close(&solo->node);
+    leader_draws_forget(&solo->draws);
     kv_local_free(solo->kv);
     mem_free(solo);
 }

@@ -18,10 +18,10 @@ static void for_each_sequence(struct system_rows *rows, bool latest, add_sequenc
         uint64_t id = relation->table->id;
         bool is_foreign = sql_path_is_of_other_session(system->context, relation->table->schema);
         if (is_foreign && latest) continue; /* as in PostgreSQL's pg_sequences */
-        rows->status = latest
-                           ? sql_sequence_read_latest(system->context, id, &sequence, rows->error)
-                           : sql_sequence_read(sql_transaction(system->context), id,
-                                               is_foreign ? TXN_LOOSE : 0, &sequence, rows->error);
+        rows->status =
+            latest ? sql_sequence_read_latest(system->context, id, &sequence, rows->error)
+                   : sql_sequence_read(sql_transaction(system->context), id,
+                                       is_foreign ? TXN_LOOSE : 0, &sequence, NULL, rows->error);
         if (rows->status == STATUS_OK) add(rows, relation, &sequence);
     }
 }

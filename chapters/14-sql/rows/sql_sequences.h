@@ -3,9 +3,10 @@
  * A sequence is a table of one row, which holds the last value and all options. nextval changes it
  * in a transaction of its own: it never waits for others to commit, and ROLLBACK does not undo it.
  * Each such transaction takes as many values as the statement wants for a batch of rows, or CACHE
- * of them if that is more: then the session keeps the rest. Nodes keep none. So what one session
- * gets is without gaps as long as it is alone, nothing fails and nothing is cached; and no value is
- * given out twice, whatever crashes.
+ * of them if that is more: then the session keeps the rest. A busy sequence
+ * (sql_sequence_usage.h) also reserves a window, from which the leader of its range hands out
+ * values without a commit. So there are no gaps as long as nothing fails, nothing is cached and
+ * that leader stays; and no value is given out twice, whatever crashes.
  *
  * One exception: what the session's own transaction has written (a sequence that it made, RESTART)
  * is seen by it alone, and it takes its values there until it ends. ROLLBACK TO does not give those
@@ -15,10 +16,7 @@
 
 #include "sql_binder.h"
 #include "sql_context.h"
-#include "sql_sequence.h"
-#include "txn.h"
-
-struct sql_table;
+#include "sql_sequence_store.h"
 
 void sql_sequences_init(struct sql_context *context);
 /* Also DISCARD SEQUENCES. */
@@ -33,12 +31,6 @@ enum status sql_sequences_go_back(struct sql_context *context, txn_savepoint_id 
 void sql_sequences_begin_statement(struct sql_context *context);
 void sql_sequences_repeat_statement(struct sql_context *context);
 
-/* How a table is described that is a sequence; but for its name, its id and its owner. */
-void sql_sequence_describe(struct sql_table *table);
-/* Of a sequence with this id. Without flags the read is not validated: the transaction's own
- * nextval would contradict it. */
-enum status sql_sequence_read(struct txn *txn, uint64_t id, unsigned flags,
-                              struct sql_sequence *out, struct sql_error *error) MUST_CHECK;
 /* The state that the session's next nextval would find, whatever its snapshot. Only a historical
  * transaction reads an older one. */
 enum status sql_sequence_read_latest(struct sql_context *context, uint64_t id,

@@ -8,6 +8,7 @@
 #include "group_node.h"
 #include "kv_router.h"
 #include "leader_commands.h"
+#include "leader_draw.h"
 #include "mem.h"
 #include "peers.h"
 #include "sql_digest.h"
@@ -22,6 +23,7 @@ struct sql_member {
     const struct group_node_parts *parts;
     struct mvcc_store mvcc;
     struct leader_commands commands;
+    struct leader_draws draws;
     struct kv *router;
     struct txn_manager *txns;
     struct sql_server *sql;
@@ -71,6 +73,7 @@ static void *open_store(const struct group_node_parts *parts) {
     mvcc_store_init(&member->mvcc, &options, 0);
     member->mvcc.digester = &sql_digester;
     leader_commands_register(&member->commands, &member->mvcc, parts->metrics);
+    leader_draws_register(&member->draws, member->mvcc.store);
     member->tracer.on_span = collect_span;
     tracer_install(parts->env, &member->tracer);
     return member->mvcc.store;
@@ -119,6 +122,7 @@ static void stop_sql(void *store) {
 
 static void close_store(void *store) {
     struct ticket_clock *tickets = store_tickets(store);
+    leader_draws_forget(&member_of(store)->draws);
     mvcc_store_deinit(&member_of(store)->mvcc);
     ticket_local_free(tickets);
 }
