@@ -4,10 +4,8 @@ Files keep their paths, so the grader's messages and the links between pages hol
 """
 from __future__ import annotations
 
-import hashlib
 import os
 import re
-import shutil
 import sys
 from pathlib import Path
 
@@ -90,31 +88,18 @@ def handout_files() -> Files:
             **{f"{TOOL}/{name}": Path("lib/make", name).read_text() for name in ("deps.sh", "deps_cache.sh")}}
 
 
-def digest_of(folder: Path) -> str:
-    """Of everything in a handout, except what make has built there."""
-    digest = hashlib.sha256()
-    for path in sorted(folder.rglob("*")):
-        if path.relative_to(folder).parts[0] != "build":
-            digest.update(repr((str(path.relative_to(folder)), path.is_file() and path.read_bytes())).encode())
-    return digest.hexdigest()
-
-
 def export_handout(options: Options) -> None:
-    """The default folder is replaced, but only while it is as it was written."""
-    folder, record = Path(options.get("DIR", f"{BUILD}/handout")).expanduser(), Path(BUILD, "handout.sha256")
-    files = handout_files()
+    """There is no default folder: `make clean` would delete one in build/, with a teacher's changes."""
+    if "DIR" not in options:
+        raise Trouble("Name a new folder for the handout, as in: make handout DIR=../cairn-handout")
+    folder, files = Path(options["DIR"]).expanduser(), handout_files()
+    if folder.resolve().is_relative_to(Path(BUILD).resolve()):
+        raise Trouble(f"`make clean` would delete {folder}/. Name a folder outside {BUILD}/ with DIR=.")
     if folder.exists() and any(folder.iterdir()):
-        if "DIR" in options:
-            raise Trouble(f"{folder}/ is not empty. Name a new folder with DIR=.")
-        if not record.exists() or record.read_text() != digest_of(folder):
-            raise Trouble(f"{folder}/ is not empty, and may hold your changes. "
-                          "Move it away, or name a new folder with DIR=.")
-        shutil.rmtree(folder)
+        raise Trouble(f"{folder}/ is not empty. Name a new folder with DIR=.")
     for path, text in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text, "utf-8")
-    if "DIR" not in options:
-        record.write_text(digest_of(folder))
     print(f"The handout is in {folder}/: {len(files)} files, {sum(map(len, files.values())) / 1e6:.1f} MB.")
 
 
