@@ -64,14 +64,28 @@ static enum status load_page(struct etcd_view *view, const Cairn__EtcdPage *page
     return STATUS_OK;
 }
 
-/* All history counts as compacted, so clients that resume a watch are told to list again. */
-static void finish_restore(struct etcd_view *view, int64_t snapshot_revision) {
+/* Watches and the purge expect an event row at the compacted revision. */
+static void skip_revisions(struct etcd_view *view, int64_t last_known) {
     struct etcd_state *state = &view->state;
     uint8_t key[8];
-    state->revision = snapshot_revision + ETCD_RESTORE_REVISION_GAP;
-    state->compacted = state->purged = state->revision;
-    state->restoring = false;
+    state->compacted = state->revision = last_known + ETCD_RESTORE_REVISION_GAP;
     etcd_view_put(view, ETCD_EVENTS, etcd_number_key(state->revision, key), 0, SLICE_EMPTY);
+}
+
+void etcd_eval_recover(struct etcd_view *view) {
+    if (!view->state.restoring) skip_revisions(view, view->state.revision);
+}
+
+static void finish_restore(struct etcd_view *view, int64_t snapshot_revision) {
+    skip_revisions(view, snapshot_revision);
+    view->state.purged = view->state.compacted;
+    view->state.restoring = false;
+}
+
+/* The revision is still the first one, or a recovery has found no other. */
+static bool is_unused(const struct etcd_state *state) {
+    return (state->revision == 1 || state->revision == 1 + ETCD_RESTORE_REVISION_GAP) &&
+           state->size_bytes == 0 && state->restored_pages == 0;
 }
 
 /* A page that is already loaded is skipped, so an interrupted restore can be repeated. */
@@ -81,7 +95,7 @@ enum status etcd_eval_restore(struct etcd_view *view, const Cairn__EtcdRestoreRe
     if (page == NULL || page->revision < 1 || page->revision > ETCD_MAX_REVISION / 2)
         return etcd_fail(view, ETCD_MALFORMED);
     if (request->page_number == 0 && !state->restoring) {
-        if (state->revision != 1 || state->size_bytes != 0) return etcd_fail(view, ETCD_NOT_EMPTY);
+        if (!is_unused(state)) return etcd_fail(view, ETCD_NOT_EMPTY);
         state->restoring = true;
         state->snapshot_id = request->snapshot_id;
     }

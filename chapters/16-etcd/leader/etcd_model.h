@@ -109,7 +109,8 @@ enum status etcd_eval_leases(struct etcd_view *view,
 
 /* ---- etcd_export.c -------------------------------------------------------------------------- */
 
-/* A restore adds this to the snapshot's revision, to pass any revision that clients have seen. */
+/* A restore or a recovery adds this to the last revision that it knows, to pass any that clients
+ * have seen. All history then counts as compacted, so clients that resume a watch list again. */
 #define ETCD_RESTORE_REVISION_GAP INT64_C(1000000000)
 
 enum status etcd_eval_export_leases(struct etcd_view *view, Cairn__EtcdPage *page) MUST_CHECK;
@@ -117,5 +118,8 @@ enum status etcd_eval_export_keys(struct etcd_view *view, const Cairn__EtcdExpor
                                   Cairn__EtcdPage *page) MUST_CHECK;
 enum status etcd_eval_restore(struct etcd_view *view,
                               const Cairn__EtcdRestoreRequest *request) MUST_CHECK;
+/* For data that may have lost its latest revisions: skips the gap. An unfinished restore is left
+ * to do that when it ends. */
+void etcd_eval_recover(struct etcd_view *view);
 
 #endif

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from cairntest.check import equal, fails, skip, test, within
-from cairntest.etcd_tools import Http, b64
+from cairntest.etcd_tools import Http, b64, etcdctl
 from cairntest.processes import (CAIRN, CAIRND, TABLES, Cluster, mount_small, run_program, spawn, temporary_directory,
                                  until)
 from cairntest.secure import secure_cluster
@@ -118,18 +118,38 @@ def recover_notices_the_secure_original_of_a_copy():
 
 
 @test
-def recover_keeps_the_etcd_keys_with_their_history_and_leases():
+def recover_keeps_the_etcd_keys_and_leases_and_reuses_no_revision():
     with Cluster(nodes=1) as cluster:
         node, new = cluster[1], os.path.join(cluster.directory, "new")
         cairn(0, "kv", "put", "a", "old", f"--port={node.port}")
         cairn(0, "kv", "put", "a", "new", "--ttl=1h", f"--port={node.port}")
         node.kill()
         cairn(0, "recover", node.data, f"--output={new}")
-        http = Http(start_on(node, new).port)
-        equal(b64("old"), http.call("kv/range", key=b64("a"), revision=2)["kvs"][0]["value"])
-        lease = http.call("kv/range", key=b64("a"))["kvs"][0]["lease"]
-        equal("4", http.call("lease/revoke", ID=lease)["header"]["revision"])
+        http, revision = Http(start_on(node, new).port), 3 + 10 ** 9
+        within(str(http.call("kv/range", key=b64("a"), revision=2)), "compacted")
+        events = Http(node.port).watch(key=b64("a"), start_revision=4)
+        equal(str(revision), next(event for event in events if event.get("canceled"))["compact_revision"])
+        events = Http(node.port).watch(key=b64("a"), start_revision=revision)
+        kept = http.call("kv/range", key=b64("a"))["kvs"][0]
+        equal((b64("new"), "3"), (kept["value"], kept["mod_revision"]))
+        equal(str(revision + 1), http.call("lease/revoke", ID=kept["lease"])["header"]["revision"])
+        equal("DELETE", next(event for event in events if "events" in event)["events"][0]["type"])
         equal(404, http.ask("GET", "/kv/a")[0])
+
+
+@test
+def a_recovered_cluster_without_etcd_keys_takes_a_snapshot():
+    with Cluster(nodes=1) as cluster:
+        node, copy, new, snapshot = cluster[1], *(f"{cluster.directory}/{name}" for name in ("copy", "new", "snapshot"))
+        node.kill()
+        shutil.copytree(node.data, copy)
+        cairn(0, "kv", "put", "a", "saved", f"--port={node.start().await_serving().port}")
+        etcdctl([node.port], "snapshot", "save", snapshot)
+        node.kill()
+        cairn(0, "recover", copy, f"--output={new}")
+        equal(str(1 + 10 ** 9), Http(start_on(node, new).port).call("kv/range", key=b64("a"))["header"]["revision"])
+        cairn(0, "snapshot", "restore", snapshot, f"--port={node.port}")
+        equal("saved", cairn(0, "kv", "get", "a", f"--port={node.port}"))
 
 
 @test
