@@ -50,7 +50,7 @@ def main() -> None:
         script = Path(cluster.directory, "update.sql")
         script.write_text(f"\\set id random(1, {options.rows})\nUPDATE t SET n = n + 1 WHERE id = :id\n")
         leader = cluster.leader()
-        feed = processes.spawn([processes.CAIRN, "feed", "t", "--name=bench",
+        feed = processes.spawn([processes.CAIRN, "feed", "t",
                                 f"--port={cluster[leader.number % 3 + 1].port}"], stdout=subprocess.PIPE)
         feed.stdout.readline()
         writer = processes.spawn([postgres.program("pgbench"), "-n", "-Mprepared", "-c64", f"-R{options.rate}",

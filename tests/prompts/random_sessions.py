@@ -1,7 +1,7 @@
 """Generates what a person might paste into a SQL prompt, or save as a script.
 
-Session avoids the documented differences from psql: a failing statement shares no line with a statement outside a
-block, or with the block's end, and a script with CRLF has no string that spans lines. The functions after it generate
+Session avoids the documented differences from psql: no statement follows a failing one on its line,
+and a script with CRLF has no string that spans lines. The functions after it generate
 input in which a statement depends on an earlier one that is lost or undone."""
 import random
 
@@ -70,7 +70,8 @@ class Session:
 
     def block(self):
         opening = self.rng.choice(["BEGIN;", "begin; -- now", "START TRANSACTION\nREAD WRITE;"])
-        lines = [self.rng.choice([opening, f"BEGIN; {self.write()}"]), self.rng.choice([self.writes, self.copy])()]
+        lines = [self.rng.choice([opening, f"BEGIN; {self.write()}", f"{self.write()} BEGIN;"]),
+                 self.rng.choice([self.writes, self.copy])()]
         failure = self.rng.choice(FAILURES)
         lines = self.rng.choice([lines, lines, lines, [*lines, failure], [f"BEGIN; {failure}"], [*lines, self.body()],
                                  [*lines, "SAVEPOINT s;", self.write(), failure, "ROLLBACK TO s;"],
@@ -79,7 +80,7 @@ class Session:
         return "\n".join(lines)
 
     def failure(self):
-        return self.rng.choice(FAILURES)
+        return self.rng.choice(["", f"{self.write()} "]) + self.rng.choice(FAILURES)
 
     def connect(self):
         return self.rng.choice(["\\c other", "\\connect cairn", '\\c "other"', "\\c"])
@@ -115,23 +116,22 @@ def moves(rng, count):
     return lines
 
 
-def undone_setting(rng):
-    """Lines that would give the name `note` another meaning, but the last one fails as a whole."""
+def skipped_setting(rng):
+    """Lines that would give the name `note` another meaning, but an error in the last one skips the setting."""
     before, setting = rng.choice([
         ([], "SET search_path = staging;"), ([], "set SESSION search_path TO staging;"),
         ([], "SELECT set_config('search_path', 'staging', false);"), ([], "CREATE TEMP TABLE note (id int);"),
         ([], "SELECT 1 AS id INTO TEMPORARY note;"), ([], "CREATE TABLE pg_temp.note ();"),
         (["BEGIN;"], "ROLLBACK; SET search_path = staging;")])
-    statements = [*rng.choice([[], ["SELECT 1;"]]), setting]
-    statements.insert(rng.randint(0, len(statements)), rng.choice(FAILURES))
-    return [*before, " ".join(statements)]
+    return [*before, " ".join([*rng.choice([[], ["SELECT 1;"]]), rng.choice(FAILURES), setting])]
 
 
 def harmless_failure(rng):
     """Lines that fail, but leave the settings as psql would."""
-    failure = rng.choice(FAILURES[1:3])  # not a syntax error, which keeps the whole line from running
+    failure = rng.choice(FAILURES)
     return rng.choice([
         [f"SELECT 1 AS temp; {failure}"], [f"SET LOCAL search_path = staging; {failure}"], ["SET absent = 1;"],
+        [f"SET work_mem = '8MB'; {failure} SELECT 1;"],
         [f"BEGIN; SET search_path = staging; {failure}", "ROLLBACK;"],
         [f"BEGIN; SET work_mem = '8MB'; COMMIT; {failure}"],
         ["BEGIN;", f"SET search_path = staging; {failure}", "ROLLBACK;"], [f"DO $$BEGIN END$$; {failure}"]])

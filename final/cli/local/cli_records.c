@@ -102,6 +102,13 @@ void cli_set_node_flag(struct cli_node_flags *flags, const char *flag) {
     (void)snprintf(flags->items[at], sizeof(flags->items[at]), "%s", flag);
 }
 
+void cli_node_flags_remove(struct cli_node_flags *flags, const char *flag) {
+    size_t at = find_flag(flags, flag);
+    if (at == flags->count) return;
+    flags->count--;
+    memmove(flags->items + at, flags->items + at + 1, (flags->count - at) * sizeof(*flags->items));
+}
+
 void cli_node_flags_merge(struct cli_node_flags *flags, const struct cli_node_flags *given) {
     for (size_t i = 0; i < given->count; i++)
         cli_set_node_flag(flags, given->items[i]);
@@ -112,6 +119,7 @@ static void read_flags(FILE *file, struct cli_node_flags *flags) {
     while (flags->count < CLI_NODE_FLAGS_MAX &&
            fscanf(file, "%127s", flags->items[flags->count]) == 1)
         flags->count++;
+    cli_node_flags_remove(flags, "--strict-databases"); /* releases up to 0.11 recorded it */
 }
 
 static void print_flags(const struct cli_node_flags *flags, struct buf *out) {

@@ -6,7 +6,7 @@
  *   nk.pid         its process ID; the process holds a lock on this file
  *   nk.id          the node ID that it reported when it last began to serve
  *   nk.flags.new   the flags of a process that has not served yet
- *   nk.flags       those with which it last served
+ *   nk.flags       those with which it last served, or that it was last given
  *   nk.removed     1 if it was removed from the cluster
  *   nk.restarting  a `cluster restart` has not finished with it; an enum cli_restart */
 #ifndef CAIRN_CLI_RECORDS_H
@@ -67,6 +67,8 @@ bool cli_record_write(const struct cli_dir *dir, unsigned node, const char *suff
 void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 /* Whether there is a flag with the name of `flag`. */
 bool cli_node_flags_have(const struct cli_node_flags *flags, const char *flag);
+/* Removes the flag with the name of `flag`, if there is one. */
+void cli_node_flags_remove(struct cli_node_flags *flags, const char *flag);
 /* Adds the flags of `given` to `flags`, replacing those of the same name. */
 void cli_node_flags_merge(struct cli_node_flags *flags, const struct cli_node_flags *given);
 /* Reads nk.flags. Without that file, `flags` is left as it is. */

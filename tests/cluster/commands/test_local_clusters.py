@@ -24,7 +24,7 @@ def cairn_with_script(script):
 
 
 @test
-def a_node_keeps_its_flags_while_another_runs_and_a_full_start_names_those_that_it_drops():
+def each_node_keeps_its_flags_until_they_are_reset():
     cluster = LocalCluster(nodes=2).start("--retention=24h", "--cache=32M")
     cluster.cairn("cluster", "add", "--log-level=warn")
     for node in 1, 3:
@@ -39,11 +39,32 @@ def a_node_keeps_its_flags_while_another_runs_and_a_full_start_names_those_that_
     cluster.cairn("cluster", "start")
     within(cluster.arguments(2), "--retention=24h", "--cache=32M")
 
+    within(cluster.cairn("cluster", "start", "--reset-flags", status=1), "needs a stopped cluster")
     cluster.stop()
+    failing = [cairn_with_script("exit 1"), "cluster", "start", f"--dir={cluster.directory}"]
+    for flag in "--retention=1h", "--reset-flags":
+        equal(1, *run_program([*failing, flag]))
+    with open(f"{cluster.directory}/n1.flags", "a", encoding="utf-8") as record:
+        record.write("--strict-databases\n")  # a flag of 0.11
     text = cluster.cairn("cluster", "start", "--cache=64M")
-    equal([1, 1, 0], [text.count(f"dropping --{name}") for name in ("retention=24h", "log-level=warn", "cache")], text)
-    assert "--retention" not in cluster.arguments(1)
+    equal([1, 1, 0], [text.count(f"keeping --{name}") for name in ("retention=24h", "log-level=warn", "cache")], text)
+    for node in 1, 2, 3:
+        within(cluster.arguments(node), "--retention=24h", "--cache=64M")
+        equal(node == 3, "--log-level" in cluster.arguments(node))
+        assert "--strict-databases" not in cluster.arguments(node)
     cluster.stop()
+    assert "keeping" not in cluster.cairn("cluster", "start", "--reset-flags", "--cache=32M")
+    equal([("--cache=32M",)] * 3, [tuple(cluster.arguments(node).split()[5:]) for node in (1, 2, 3)])
+    equal(0o600, os.stat(f"{cluster.directory}/n1.log").st_mode & 0o777)
+    cluster.stop()
+
+
+@test
+def a_directory_without_a_cluster_has_no_stopped_nodes():
+    for flags in [], ["--json"]:
+        code, text = run_program([CAIRN, "cluster", "status", f"--dir={temporary_directory()}", *flags])
+        equal((1, 1), (code, len(text.splitlines())), text)
+        within(text, "check --dir")
 
 
 @test
@@ -71,7 +92,7 @@ def a_directory_opens_with_the_engine_that_wrote_it():
         cluster.stop()
         node = [CAIRND, f"--port={cluster.port}", f"--data={cluster.directory}/n1"]
         within(run_program([*node, f"--engine={other}"])[1], f"written with --engine={engine}")
-        within(cluster.cairn("cluster", "start"), f"existing nodes keep --engine={engine}")
+        within(cluster.cairn("cluster", "start"), f"keeping --engine={engine}")
         equal("granite", cluster.cairn("kv", "get", "stone"))
         cluster.stop()
     Path(cluster.directory, "n1/engine/btree.db").touch()

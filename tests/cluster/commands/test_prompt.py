@@ -149,8 +149,36 @@ def a_script_follows_the_servers_rule_for_backslashes_in_strings():
 def a_typo_after_begin_fails_the_block():
     new_table()
     lines = "BEGIN; SELCT 1;", "INSERT INTO t VALUES (1);", "COMMIT;"
-    equal(b"ROLLBACK\n", sql(script="\n".join(lines).encode())[1])
+    equal(b"BEGIN\nROLLBACK\n", sql(script="\n".join(lines).encode())[1])
     equal(b"ROLLBACK\n", sql(*(word for line in lines for word in ("-c", line.rstrip(";"))))[1])
+
+
+@test
+def each_statement_of_a_line_is_a_query_of_its_own_but_a_command_is_one():
+    new_table()
+    line = "INSERT INTO t VALUES (1); BEGIN; ROLLBACK; INSERT INTO t VALUES (2); SELECT 1 / 0;"
+    sql("-c", line)
+    equal(b"", rows_of_t())
+    sql(script=line.encode())
+    equal(b"1\t\\N\n2\t\\N\n", rows_of_t())
+    equal(0, sql(script=b"DELETE FROM t; COPY t FROM stdin; COPY t FROM stdin;\n3\ta\n\\.\n4\tb\n\\.\n")[0])
+    equal(b"3\ta\n4\tb\n", rows_of_t())
+
+
+@test
+def an_error_skips_the_rest_of_its_line_and_whatever_belongs_to_that():
+    new_table()
+    sql("-c", "INSERT INTO t VALUES (1)")
+    for rest in ("DELETE FROM t;", "EXPLAIN\nDELETE FROM t;", "COPY t FROM stdin;\nDELETE FROM t;\n\\.",
+                 "BEGIN;\nDELETE FROM t;\nROLLBACK;", "BEGIN; DELETE FROM t; COMMIT;", "UPDATE t SET temp = 1;"):
+        status, out, messages = sql(script=f"SELECT 1 / 0; {rest}\nCOPY t TO STDOUT;\n".encode())
+        equal((1, True, False), (status, out.endswith(b"1\t\\N\n"), b"DELETE" in out), rest)
+        within(messages, "line 1: the rest of the line is skipped")
+    equal(b"", sql(script=b"SELECT 1 / 0; DELETE FROM t")[1])
+    for line in "SELECT 1 / 0; SET search_path = s;", "SELECT 1; SET serch_path = s;", "SELCT; CREATE TEMP TABLE t ();":
+        within(sql(script=f"{line}\nDELETE FROM t;\n".encode())[2], "the rest of the script is not run")
+    sql("-c", "SET search_path = s; BEGIN; SELECT 1 / 0", "-c", "ROLLBACK", "-c", "DELETE FROM t")
+    equal(b"1\t\\N\n", rows_of_t())
 
 
 @test

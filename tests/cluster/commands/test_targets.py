@@ -18,7 +18,6 @@ from terminal import Terminal
 # Valid values for the arguments in `cairn help`; any other is given as 1.
 ARGUMENTS = {"KEY": "kept", "KEY...": "/101/1/5", "NAME": "election_timeout", "VALUE": "2s", "TABLE...": "kept",
              "RANGE": "16", "FILE": "../snapshot"}
-STARTS_OR_STOPS = ["cluster start", "cluster add", "cluster restart", "cluster stop"]
 
 
 def commands():
@@ -60,7 +59,7 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
 
     values = {"--command": "DROP TABLE kept", "--wait": "1", "--to": f"{scratch}/new", "--from": f"{scratch}/backup"}
     selections = [(scratch, [f"--port={target.port}"]), (scratch, [f"--dir={target.directory}"]),
-                  (scratch, [f"--dir={checkout}/data"]), (checkout, ["--dir=data"])]
+                  (scratch, [f"--dir={checkout}/data"]), (checkout, [])]
 
     def fault(job):
         (name, arguments, flags), (where, selection) = job
@@ -77,7 +76,6 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
         return "" if finds_no_node or "--user" not in flags else f"{' '.join(words)}: exit status {code}: {text[:80]!r}"
 
     jobs = [(command, selection) for command in commands() for selection in selections]
-    jobs += [(command, (checkout, [])) for command in commands() if command[0] in STARTS_OR_STOPS]
     assert len(jobs) >= 45 * len(selections), "the list of commands was not understood"
     with ThreadPoolExecutor(12) as pool:
         equal("", "\n".join(filter(None, pool.map(fault, jobs))))
@@ -85,37 +83,6 @@ def no_command_reaches_a_neighbour_or_the_original_of_a_copy():
     within(run_program([CAIRN, "cluster", "start", f"--port={target.port}"], cwd=checkout)[1], "cairn backup")
     for cluster in neighbour, original:
         cluster.stop()
-
-
-@test
-def a_stopped_cluster_in_data_lends_its_port_to_one_cluster():
-    other, checkout = LocalCluster(nodes=1), temporary_directory()
-
-    def run(*words):
-        return run_program([CAIRN, *words], cwd=checkout)
-
-    equal(0, *run("cluster", "start", "--nodes=1", f"--port={other.port}"))
-    equal(0, *run("cluster", "stop"))
-    within(run("status")[1], "no node of data is running")
-    filled(other.start())
-    for words, answer in (["sql", "-c", "TABLE kept"], "(1 row)"), (["kv", "scan"], "kept"), (["status"], "1 of 1"):
-        within(run(*words)[1], answer, "is not of data")
-
-    pipes = dict(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, bufsize=1)
-    prompt, terminal = spawn([CAIRN, "kv"], cwd=checkout, **pipes), Terminal(checkout, os.environ)
-    prompt.stdin.write("put first 1\n")
-    equal("OK\n", prompt.stdout.readline())
-    converse(terminal, f"{CAIRN} sql\n", "cairn=> ")
-    other.stop()
-    try:
-        equal(0, *run("cluster", "start"))
-        equal("", prompt.communicate("put second 2\n", 60)[0])
-        for _ in range(2):  # the first may only find the connection lost
-            not_within(converse(terminal, "SELECT 111 * 111;\n", "cairn=> "), "12321")
-        equal((0, ""), run("kv", "scan"))
-    finally:
-        os.close(terminal.fd)
-        run("cluster", "stop")
 
 
 def crash(cluster):
@@ -132,11 +99,32 @@ def a_prompt_does_not_move_unasked_to_another_cluster_at_its_port():
         converse(terminal, f"{CAIRN} sql --port={first.port}\n", "cairn=> ")
         crash(first)
         first.start()
+        within(converse(terminal, "SELECT 111 * 111;\n", "cairn=> "), "not sent")
         within(converse(terminal, "SELECT 111 * 111;\n", "cairn=> "), "12321")
         crash(first)
         filled(other.start())
+        within(converse(terminal, "DROP TABLE kept;\n", "cairn=> "), "not sent")
         within(converse(terminal, "DROP TABLE kept;\n", "cairn=> "), "another cluster", "not sent")
         within(converse(terminal, "TABLE kept;\n", "cairn=> "), "(1 row)")
+    finally:
+        os.close(terminal.fd)
+        other.stop()
+
+
+@test
+def a_prompt_and_a_feed_stay_with_the_first_cluster_of_a_list():
+    first, other = (filled(LocalCluster(nodes=1).start()) for _ in range(2))
+    hosts = f"--host=127.0.0.1:{first.port},localhost:{other.port}"
+    terminal = Terminal(temporary_directory(), os.environ)
+    feed = spawn([CAIRN, "feed", "kept", hosts, "--wait=1"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    try:
+        converse(terminal, f"{CAIRN} sql {hosts}\n", "cairn=> ")
+        within(feed.stdout.readline().decode(), "resolved")
+        crash(first)
+        for message in "not sent", "another cluster", "another cluster":
+            within(converse(terminal, "DROP TABLE kept;\n", "cairn=> "), message)
+        feed.communicate(timeout=60)
+        equal(1, feed.returncode)
     finally:
         os.close(terminal.fd)
         other.stop()
@@ -278,7 +266,8 @@ def an_unreadable_lock_is_no_sign_of_a_running_node():
     within(run_in(copy, "sql", "-c", "SELECT 6 * 7", "--dir=.", status=1), "this user cannot tell")
     within(run_in(copy, "cluster", "stop", "--dir=.", status=1), "this user cannot tell")
     os.symlink(".", f"{copy.directory}/data")
-    within(run_in(copy, "sql", "-c", "SELECT 6 * 7", status=0), "42")
+    within(run_in(copy, "sql", "-c", "SELECT 6 * 7", status=1), "this user cannot tell", "--port")
+    within(run_in(copy, "sql", "-c", "SELECT 6 * 7", f"--port={cluster.port}", status=0), "42")
     equal(None, stranger.poll())
     stranger.kill()
     cluster.stop()

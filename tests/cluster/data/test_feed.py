@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -12,7 +13,7 @@ from cairntest.check import equal, fails, python_with, say, soak, test, within
 from cairntest.postgres import Postgres, program
 from cairntest.processes import CAIRN, ROOT, Cluster, run_program, spawn, until
 from helpers.bank import Bank, disturb
-from helpers.feeds import NOW, brief, is_collected, messages_of, run_feed
+from helpers.feeds import NOW, brief, feed_to_file, is_collected, messages_of, run_feed
 
 ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))
 
@@ -21,7 +22,7 @@ ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))
 def a_feed_says_when_it_starts_somewhere_else_than_was_asked():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         def feed(status, *words):
-            code, text = cluster.cairn("feed", *words)
+            code, text = feed_to_file(cluster, *words)
             equal(status, code, text)
             return text
 
@@ -32,14 +33,30 @@ def a_feed_says_when_it_starts_somewhere_else_than_was_asked():
         last = sql.query(NOW).value
         assert "cairn:" not in feed(0, "t", "--name=f", "--until=now", "--initial-scan")
         within(feed(0, "t", "--name=f", f"--cursor={first}", "--until=now"), "--cursor is ignored")
-        equal([{"id": 1}], brief(run_feed(cluster, "--name=f", f"--cursor={first}")))
+        within(feed(0, "--name=f", f"--cursor={first}", "--until=now"), '"row":{"id":1}', "keeps its position")
         within(feed(0, "t", "--name=g", f"--cursor={first}", "--until=now"), f"starts after {first}", '"row":{"id":1}')
         within(feed(0, "--name=f", f"--until={first}"), "already past --until")
-        for source in "t", "--name=f":
-            equal(f"cairn: --cursor={last} is later than --until={first}\n",
-                  feed(1, source, f"--cursor={last}", f"--until={first}"))
+        for source, notices in ("t", []), ("--name=f", ["cairn: with --cursor, feed f keeps its position"]):
+            equal([*notices, f"cairn: --cursor={last} is later than --until={first}"],
+                  feed(1, source, f"--cursor={last}", f"--until={first}").splitlines())
         for moment in last, "now":
             assert "cairn:" not in feed(0, "t", f"--cursor={moment}", f"--until={moment}")
+
+
+@test
+def a_named_feed_acknowledges_nothing_that_may_be_unread():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t (id int PRIMARY KEY)")
+        sql.query("CREATE FEED f FOR t")
+        sql.query("INSERT INTO t VALUES (1)")
+        command = ["feed", "--name=f", "--until=now"]
+        within(cluster.cairn(*command)[1], "pipe", ">>")
+        writer, reader = socket.socketpair()
+        with writer, reader:
+            done = subprocess.run([CAIRN, *command, f"--port={cluster.port}"], stdout=writer, stderr=writer, timeout=60)
+        equal(2, done.returncode)
+        equal(0, *cluster.cairn(*command, f"--cursor={sql.query(NOW).value}"))
+        equal([{"id": 1}], brief(run_feed(cluster, "--name=f")))
 
 
 @test
@@ -63,7 +80,7 @@ def a_named_feed_resumes_through_schema_changes_and_ends_at_a_drop():
         sql.query("INSERT INTO t VALUES (7)")
         sql.query("DROP TABLE t")
         equal([{"id": 7}], brief(messages_of(sql.query("READ FEED f"))))
-        code, text = cluster.cairn("feed", "--name=f")
+        code, text = feed_to_file(cluster, "--name=f")
         equal(1, code)
         within(text, '"row":{"id":7}', "42P01")
 

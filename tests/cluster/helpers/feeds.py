@@ -1,8 +1,11 @@
 """Reads change feeds and old row versions."""
 import json
+import subprocess
+import tempfile
 
 from cairntest import pgwire
 from cairntest.check import equal
+from cairntest.processes import CAIRN, SLOW
 
 NOW = "SELECT cluster_logical_timestamp()"
 
@@ -15,8 +18,17 @@ def brief(messages):
     return ["reset" if "reset" in m else m["row"] or ("deleted", *m["key"].values()) for m in messages if "table" in m]
 
 
+def feed_to_file(cluster, *words):
+    """The exit status and both outputs. A named feed refuses a pipe."""
+    command = [CAIRN, "feed", *words, f"--port={cluster.port}", f"--nodes={len(cluster.nodes)}"]
+    with tempfile.TemporaryFile() as file:
+        done = subprocess.run(command, stdout=file, stderr=file, timeout=60 * SLOW)
+        file.seek(0)
+        return done.returncode, file.read().decode()
+
+
 def run_feed(cluster, *words):
-    code, text = cluster.cairn("feed", "--until=now", *words)
+    code, text = feed_to_file(cluster, "--until=now", *words)
     equal(0, code, text)
     return [json.loads(line) for line in text.splitlines() if not line.startswith("cairn: created feed")]
 
