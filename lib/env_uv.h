@@ -17,6 +17,10 @@ void env_uv_settle(struct env *env);
 void env_uv_on_terminate(struct env *env, void (*callback)(void *arg), void *arg);
 /* Likewise for SIGHUP. */
 void env_uv_on_reload(struct env *env, void (*callback)(void *arg), void *arg);
+/* Call it a moment before closing the listeners, which resets the connections that the kernel has
+ * completed and the loop has not yet accepted. From now on the kernel completes none: a client
+ * repeats its attempt after a second, and is then refused. Only Linux can do this. */
+void env_uv_pause_listeners(struct env *env);
 /* Memory that this process may use: the machine's, or less where a container or a service has a
  * limit. */
 uint64_t env_uv_memory_bytes(void);

@@ -4,7 +4,11 @@
  * What happens on a connection afterwards is in env_uv_stream.c. */
 #include <assert.h>
 #include <stdio.h>
+#ifdef __linux__
+#include <linux/filter.h>
+#endif
 
+#include "env_uv.h"
 #include "env_uv_impl.h"
 #include "mem.h"
 
@@ -175,6 +179,23 @@ enum status machine_listen(struct env *env, const char *host, uint16_t port,
 
 uint16_t machine_listener_port(const struct listener *base) {
     return ((const struct uv_listener *)base)->port;
+}
+
+void env_uv_pause_listeners(struct env *env) {
+    (void)env;
+#ifdef __linux__
+    enum { TCP_FLAGS_OFFSET = 13, SYN_FLAG = 0x02 };
+    struct sock_filter drop_syn[] = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, TCP_FLAGS_OFFSET),
+                                     BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, SYN_FLAG, 0, 1),
+                                     BPF_STMT(BPF_RET | BPF_K, 0),
+                                     BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
+    struct sock_fprog filter = {ARRAY_LEN(drop_syn), drop_syn};
+    for (struct uv_listener *at = machine_of(env)->listeners; at != NULL; at = at->next) {
+        uv_os_fd_t descriptor;
+        if (uv_fileno((uv_handle_t *)&at->tcp, &descriptor) == 0)
+            (void)setsockopt(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+    }
+#endif
 }
 
 void machine_listener_close(struct listener *base) {

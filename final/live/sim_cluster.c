@@ -61,6 +61,7 @@ void sim_cluster_prepare(struct sim_cluster *cluster, const struct sim_options *
                                          .log_segment_bytes = 256 * 1024,
                                          .flush_log_bytes = 64 * 1024,
                                          .without_rollback_guard = !getenv("CAIRN_SIM_GUARD"),
+                                         .keeps_clients = true, /* to check a minority's answers */
                                          .range_size_bytes = text ? strtoull(text, NULL, 10) : 0};
     for (uint64_t id = 1; id <= nodes; id++)
         add_machine(cluster, &founder);

@@ -20,7 +20,7 @@ struct cairnd_flags {
     bool insecure, waits_for_address;
     enum log_level log_level;
     bool logs_json;
-    uint64_t hang_timeout_ns;
+    uint64_t hang_timeout_ns, client_wait_ns;
     struct otlp_endpoint collector; /* port 0: tracing is off */
     double trace_sample_rate;
     const char *simulated_network;

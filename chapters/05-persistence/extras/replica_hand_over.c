@@ -25,8 +25,7 @@ static size_t list_heirs(const struct replica *replica,
     return kept;
 }
 
-/* Who is heard of and has most of the log; 0: nobody. */
-static uint64_t choose_heir(const struct replica *replica) {
+uint64_t replica_choose_heir(const struct replica *replica) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
     size_t count = list_heirs(replica, peers);
     const struct raft_progress_view *best = NULL;
@@ -40,7 +39,8 @@ static uint64_t choose_heir(const struct replica *replica) {
 void replica_set_hand_over(struct replica_set *set, void (*done)(void *arg), void *arg) {
     assert(set->handed_over == NULL && done != NULL);
     for (struct replica *replica = set->replicas; replica != NULL; replica = replica->next) {
-        struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .node = choose_heir(replica)};
+        struct raft_event event = {.type = RAFT_EVENT_TRANSFER,
+                                   .node = replica_choose_heir(replica)};
         if (event.node != 0 && replica_step(replica, &event, NULL) == STATUS_INVALID) assert(false);
     }
     set->handed_over = done;
@@ -71,9 +71,13 @@ static bool can_take_over(const struct replica *replica, uint64_t heir) {
     return false;
 }
 
-enum status replica_hand_over(struct replica *replica, uint64_t heir) {
+enum status replica_check_heir(const struct replica *replica, uint64_t heir) {
     if (!replica->leads) return STATUS_NOT_LEADER;
-    if (!can_take_over(replica, heir)) return STATUS_UNAVAILABLE;
+    return can_take_over(replica, heir) ? STATUS_OK : STATUS_UNAVAILABLE;
+}
+
+enum status replica_hand_over(struct replica *replica, uint64_t heir) {
+    TRY(replica_check_heir(replica, heir));
     struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .node = heir};
     return replica_step(replica, &event, NULL);
 }

@@ -47,5 +47,9 @@ bool replica_set_can_lead(const struct replica_set *set);
 /* Starts to transfer this node's leaderships unless its storage state is STORAGE_OK. Call it at
  * least once a second. */
 void replica_set_give_way(struct replica_set *set);
+/* Returns NOT_LEADER or UNAVAILABLE if replica_hand_over would, and starts nothing. */
+enum status replica_check_heir(const struct replica *replica, uint64_t heir) MUST_CHECK;
+/* The responsive voter with the longest log. 0: there is none, or this node does not lead. */
+uint64_t replica_choose_heir(const struct replica *replica);
 
 #endif

@@ -9,7 +9,9 @@
 #include <inttypes.h>
 
 #include "mem.h"
+#include "range_hand_over.h"
 #include "ranges_internal.h"
+#include "store_quiesce.h"
 
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
 #define SILENCE_NS (10 * NS_PER_S)
@@ -162,6 +164,7 @@ static enum status change_voters(struct move *move, const struct sight *sight, u
 
 static bool spares_locks(const struct move *move) {
     const struct local_range *range = ranges_find(move->ranges, move->wish.group);
+    if (range && store_is_quiescing(range->store)) return true;
     return range && store_status(range->store).locks > 0 &&
            env_now_ns(move->env) - move->began_ns < LOCK_PATIENCE_NS;
 }
@@ -171,7 +174,8 @@ static enum status hand_over(struct move *move, const struct sight *sight, struc
     if (sight->status.heir != 0 || spares_locks(move)) return STATUS_WOULD_BLOCK;
     for (size_t i = 0; i < sight->peer_count && move->heirs_asked < HEIRS_ASKED_MAX; i++) {
         size_t next = (move->wish.group + move->heirs_asked + i) % sight->peer_count;
-        if (replica_hand_over(sight->replica, sight->peers[next].node) != STATUS_OK) continue;
+        if (range_hand_over(move->ranges, move->wish.group, sight->peers[next].node) != STATUS_OK)
+            continue;
         move->heirs_asked++;
         return STATUS_WOULD_BLOCK;
     }

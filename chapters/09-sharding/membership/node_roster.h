@@ -10,7 +10,7 @@
  *
  * Invariants
  *  1. A node that is known to be removed is neither dialled nor let in, and is told why.
- *  2. This node ends (env_fatal) when it learns that it is removed.
+ *  2. This node ends (on_expelled) when it learns that it is removed.
  *  3. Nobody is let in under an id that is known to belong to another data directory.
  *  4. A handshake does not move a node that is connected, and only a few nodes are dialled that the
  *     registry does not have: anybody can say anything in a handshake.
@@ -40,6 +40,9 @@ struct node_roster_options {
     /* After each fetch of the registry, whether or not they have changed. May be NULL. */
     void (*on_settings)(void *arg, const struct cluster_settings *settings);
     void *arg;
+    /* After each fetch that shows this node to be removed or rejected. NULL: env_fatal. */
+    void (*on_expelled)(void *arg, const struct error *reason);
+    void *on_expelled_arg;
 };
 
 struct node_roster *node_roster_new(const struct node_roster_options *options);

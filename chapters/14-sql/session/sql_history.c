@@ -188,6 +188,8 @@ static enum status evaluate_as_of(struct sql_session *session,
     return status;
 }
 
+bool sql_session_reads_history(const struct sql_session *session) { return session->reads_history; }
+
 enum status sql_history_enter(struct sql_session *session,
                               const struct sql_execution_request *request,
                               struct sql_error *error) {
@@ -196,6 +198,8 @@ enum status sql_history_enter(struct sql_session *session,
     bool in_block = context->state != TRANSACTION_IDLE;
     /* Outside a block, the timestamp of the previous statement does not carry over. */
     if (!in_block && txn_is_historical(context->txn)) sql_transaction_replace(session, 0);
+    if (statement->as_of != NULL || !sql_statement_is(statement, SQL_CONTROL | SQL_NO_DATABASE))
+        session->reads_history = statement->as_of != NULL || txn_is_historical(context->txn);
     if (statement->as_of == NULL || context->state == TRANSACTION_FAILED) return STATUS_OK;
     bool sets_block = sql_statement_is(statement, SQL_CONTROL);
     /* Until the parameters have values, the statement is described by the current schema. */

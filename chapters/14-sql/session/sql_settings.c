@@ -59,6 +59,7 @@ static const struct setting settings[] = {
     {"array_nulls", "on", .only_initial = true, .type = sql_setting_boolean},
     {"backslash_quote", "safe_encoding", .only_initial = true},
     {"bytea_output", "hex", .type = sql_setting_bytea_output},
+    {SQL_SETTING_DIRECT, "off", .type = sql_setting_boolean},
     {"check_function_bodies", "on", .type = NULL},
     {"client_encoding", "UTF8", .reported = true, .type = sql_setting_encoding},
     {"client_min_messages", "notice", .type = sql_setting_message_level},
@@ -313,6 +314,10 @@ const char *sql_session_show(const struct sql_session *session, const char *name
     if (i >= 0) return session->settings[i] != NULL ? session->settings[i] : settings[i].initial;
     const struct sql_setting_value *custom = find_custom(session, name);
     return custom == NULL ? NULL : custom->value;
+}
+
+bool sql_session_is_direct(const struct sql_session *session) {
+    return strcmp(sql_session_show(session, SQL_SETTING_DIRECT), "on") == 0;
 }
 
 const char *sql_settings_title(const char *name) {

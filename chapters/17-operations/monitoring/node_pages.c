@@ -50,6 +50,7 @@ GroupStatus *group_status_new(const struct replica *replica, uint64_t group, str
 
 const char *node_trouble(const NodeStatus *status, struct arena *arena) {
     if (status->stopping) return "the node is shutting down";
+    if (status->drain != NODE_STATUS__DRAIN__SERVING) return "the node is drained";
     if (status->cluster_id == 0) return "the cluster is not formed: its nodes wait for each other";
     if (status->first_range == NODE_STATUS__REACH__UNREACHED)
         return "the nodes that hold the system range do not answer";

@@ -1,0 +1,12 @@
+/* range_hand_over.h - transfers a group's leadership without failing short transactions. */
+#ifndef CAIRN_RANGE_HAND_OVER_H
+#define CAIRN_RANGE_HAND_OVER_H
+
+#include "ranges.h"
+
+/* As replica_hand_over, for a range or the clock's group that has a replica on this node. If the
+ * range has row locks, the transfer starts only after it has quiesced (store_quiesce.h); a second
+ * call meanwhile returns BUSY. On the loop. */
+enum status range_hand_over(const struct ranges *ranges, uint64_t group, uint64_t heir) MUST_CHECK;
+
+#endif

@@ -1,0 +1,118 @@
+/* cairnd_shutdown.c - see the header. The steps stand in reverse order. */
+#include "cairnd_shutdown.h"
+
+#include "cairn_node_internal.h"
+#include "env_uv.h"
+#include "range_hand_over.h"
+#include "replica_hand_over.h"
+#include "store_quiesce.h"
+
+#define POLL_NS (5 * NS_PER_MS)
+#define HANDSHAKE_LIMIT_NS (500 * NS_PER_MS)
+
+static void on_poll(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    struct env *env = shutdown->node->env;
+    if (shutdown->is_over(shutdown) || env_now_ns(env) >= shutdown->deadline_ns)
+        shutdown->next(shutdown);
+    else
+        env_timer_start(env, &shutdown->poll, env_deadline_ns(env, POLL_NS));
+}
+
+static void await(struct cairnd_shutdown *shutdown, bool (*is_over)(const struct cairnd_shutdown *),
+                  uint64_t limit_ns, void (*next)(void *shutdown)) {
+    shutdown->is_over = is_over;
+    shutdown->deadline_ns = env_deadline_ns(shutdown->node->env, limit_ns);
+    shutdown->next = next;
+    env_timer_init(&shutdown->poll, on_poll, shutdown);
+    on_poll(shutdown);
+}
+
+/* ---- the listener --------------------------------------------------------------------------- */
+
+static void finish(void *arg) {
+    const struct cairnd_shutdown *shutdown = arg;
+    shutdown->done(shutdown->arg);
+}
+
+static bool are_handshakes_done(const struct cairnd_shutdown *shutdown) {
+    const struct cairn_node *node = shutdown->node;
+    return port_strangers(node->port) == 0 && pg_server_connections(node->pg) == 0;
+}
+
+static void close_listener(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    port_stop_listening(shutdown->node->port);
+    await(shutdown, are_handshakes_done, HANDSHAKE_LIMIT_NS, finish);
+}
+
+/* In the meantime, the loop accepts what the kernel has queued. */
+static void pause_listener(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    struct env *env = shutdown->node->env;
+    env_uv_pause_listeners(env);
+    env_timer_init(&shutdown->poll, close_listener, shutdown);
+    env_timer_start(env, &shutdown->poll, env_deadline_ns(env, POLL_NS));
+}
+
+/* ---- the node ------------------------------------------------------------------------------- */
+
+static void shut_down_node(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    cairn_node_shutdown(shutdown->node, pause_listener, shutdown);
+}
+
+static void drain_grpc(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    cairn_node_drain_grpc(shutdown->node, shut_down_node, shutdown);
+}
+
+/* ---- the client wait ------------------------------------------------------------------------ */
+
+static bool has_quiesced(const struct cairnd_shutdown *shutdown) {
+    const struct ranges *ranges = shutdown->node->ranges;
+    for (size_t i = 0; i < ranges_count(ranges); i++)
+        if (store_is_quiescing(ranges_at(ranges, i)->store)) return false;
+    return true;
+}
+
+/* If this fails, cairn_node_shutdown tries again. */
+static void hand_over(const struct ranges *ranges, uint64_t group) {
+    const struct replica *replica = ranges_find_replica(ranges, group);
+    if (replica != NULL) (void)!range_hand_over(ranges, group, replica_choose_heir(replica));
+}
+
+/* The clock's group goes too, or the ranges would return to its leader (colocation.h). */
+static void hand_over_all(void *arg) {
+    struct cairnd_shutdown *shutdown = arg;
+    const struct ranges *ranges = shutdown->node->ranges;
+    hand_over(ranges, CAIRN_CLOCK_GROUP);
+    for (size_t i = 0; i < ranges_count(ranges); i++)
+        hand_over(ranges, ranges_at(ranges, i)->id);
+    await(shutdown, has_quiesced, 2 * STORE_QUIESCE_LIMIT_NS, drain_grpc);
+}
+
+static bool has_connected_peer(struct peers *peers) {
+    for (size_t i = 0; i < peers_count(peers); i++)
+        if (rpc_client_connected(peers_client(peers, peers_at(peers, i)))) return true;
+    return false;
+}
+
+/* Without a peer, the clients have nowhere to go. */
+static bool is_client_wait_over(const struct cairnd_shutdown *shutdown) {
+    const struct cairn_node *node = shutdown->node;
+    return shutdown->client_wait_ns == 0 || pg_server_remaining_sessions(node->pg) == 0 ||
+           !has_connected_peer(node->peers);
+}
+
+void cairnd_shutdown_begin(struct cairnd_shutdown *shutdown, uint64_t client_wait_ns) {
+    shutdown->client_wait_ns = shutdown->has_begun ? 0 : client_wait_ns;
+    if (shutdown->has_begun) return;
+    shutdown->has_begun = true;
+    if (client_wait_ns == 0 || shutdown->node->sql == NULL) {
+        drain_grpc(shutdown);
+        return;
+    }
+    cairn_node_set_drain(shutdown->node, DRAIN_BEFORE_SHUTDOWN);
+    await(shutdown, is_client_wait_over, client_wait_ns, hand_over_all);
+}

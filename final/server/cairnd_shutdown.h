@@ -1,0 +1,33 @@
+/* cairnd_shutdown.h - takes a serving node to the point where its process can exit.
+ *
+ *  1. Only with a client wait: drain the SQL clients, and then transfer the leaderships in a way
+ *     that spares the row locks of other nodes' clients.
+ *  2. cairn_node_drain_grpc and cairn_node_shutdown.
+ *  3. Close the listener, and answer the clients that have just connected. libpq tries its next
+ *     host if a connection is refused, but not if it is accepted and then reset.
+ *
+ * Every step has a deadline. Loop only. */
+#ifndef CAIRN_CAIRND_SHUTDOWN_H
+#define CAIRN_CAIRND_SHUTDOWN_H
+
+#include "cairn_node.h"
+
+/* The caller sets the first three fields, and zeroes the rest. */
+struct cairnd_shutdown {
+    struct cairn_node *node;
+    void (*done)(void *arg); /* called once */
+    void *arg;
+
+    bool has_begun;
+    uint64_t client_wait_ns;
+    /* The current wait: `next` runs when `is_over` returns true, or at the deadline. */
+    struct env_timer poll;
+    uint64_t deadline_ns;
+    bool (*is_over)(const struct cairnd_shutdown *shutdown);
+    void (*next)(void *shutdown);
+};
+
+/* A second call ends the client wait, and has no other effect. */
+void cairnd_shutdown_begin(struct cairnd_shutdown *shutdown, uint64_t client_wait_ns);
+
+#endif
