@@ -21,8 +21,8 @@ struct cli_flags {
     const char *sql[CLI_SQL_MAX];
     size_t sql_count;
     const char *script, *output, *to, *from, *at, *name, *cursor, *until;
-    bool full, initial_scan, force, even_if_alive, remove, follow, json;
-    unsigned wait_s, faults, log_lines;
+    bool full, initial_scan, force, even_if_alive, remove, follow, json, direct;
+    unsigned wait_s, client_wait_s, faults, log_lines;
     int64_t ttl_s, revision;
 };
 

@@ -41,7 +41,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: cairn}
     spec:
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 110  # preStop, --client-wait, and 30 s to stop
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -65,6 +65,7 @@ spec:
             - --advertise=$(POD_NAME).cairn-nodes:9001
             - --data=/var/lib/cairn/data
             - --certs=/certs/node
+            - --client-wait=75s
             - --$(CAIRN_START)=cairn-0.cairn-nodes:9001,cairn-1.cairn-nodes:9001,cairn-2.cairn-nodes:9001
           env:
             - name: POD_NAME
@@ -74,6 +75,10 @@ spec:
               valueFrom:
                 configMapKeyRef: {name: cairn, key: start}
           ports: [{name: cairn, containerPort: 9001}]
+          # The Service must stop sending connections before SIGTERM makes the node refuse them.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           # Recovery may take ten minutes.
           startupProbe:
             tcpSocket: {port: cairn}

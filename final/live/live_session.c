@@ -92,9 +92,9 @@ static void ask(const struct live *live, struct live_session *session) {
 
 static void dial(const struct live *live, struct live_session *session) {
     struct sim *sim = live->cluster.sim;
-    session->client = sql_client_dial(sim_env(sim, live->cluster.client_machine),
-                                      sim_address(sim, live_machine(session->node)),
-                                      SIM_CLUSTER_PORT, "reader", "cairn", CONNECT_TIMEOUT_NS);
+    session->client = sql_client_dial(
+        sim_env(sim, live->cluster.client_machine), sim_address(sim, live_machine(session->node)),
+        SIM_CLUSTER_PORT, "reader", "cairn", false, CONNECT_TIMEOUT_NS);
     session->state = SESSION_CONNECTING;
     session->dial_again_ns = 0;
 }

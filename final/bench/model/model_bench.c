@@ -295,7 +295,7 @@ static void connect_clients(void) {
         struct sql_client *sql =
             sql_client_dial(sim_env(sim, bench.cluster.client_machine),
                             sim_address(sim, bench.machines[i % bench.node_count]),
-                            SIM_CLUSTER_PORT, "cairn", "cairn", TIMEOUT_S * NS_PER_S);
+                            SIM_CLUSTER_PORT, "cairn", "cairn", false, TIMEOUT_S * NS_PER_S);
         await(sql);
         sql_client_ask(sql, SLICE_LITERAL("SET default_transaction_isolation = 'read committed'"),
                        &keep_rows, NULL);

@@ -65,7 +65,7 @@ int cli_cluster_set(struct cli_connection *connection, const struct cli_setting_
 
 struct cli_node_options {
     const char *node;
-    unsigned wait_s;
+    unsigned wait_s, client_wait_s;
     bool force;
 };
 int cli_node_drain(struct cli_connection *connection, const struct cli_node_options *options);
@@ -74,7 +74,7 @@ int cli_node_resume(struct cli_connection *connection, const struct cli_node_opt
 
 struct cli_region_options {
     const char *region;
-    unsigned wait_s;
+    unsigned wait_s, client_wait_s;
     bool force, remove;
 };
 int cli_region_evacuate(struct cli_connection *connection,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli.h"
+#include "cli_drain.h"
 #include "cli_json.h"
 #include "cli_membership.h"
 #include "cli_table.h"
@@ -166,8 +167,12 @@ static enum status set_region_state(struct cli_connection *connection,
             region.usable_outside, needed);
     for (size_t i = 0; state == NODE_LEAVING && !options->force && i < region.count; i++)
         TRY(cli_await_spare(connection, region.nodes[i]));
-    for (size_t i = 0; i < region.count; i++)
+    if (state == NODE_LEAVING)
+        TRY(cli_begin_removal(connection, region.nodes, region.count, options->client_wait_s));
+    for (size_t i = 0; state != NODE_LEAVING && i < region.count; i++) {
+        if (state == NODE_ACTIVE) cli_resume_clients(connection, region.nodes[i]);
         TRY(cli_set_standing(connection, region.nodes[i], state));
+    }
     /* Twice: a transfer that was already under way may reach a node after its first check. */
     for (size_t i = 0; state != NODE_ACTIVE && i < 2 * region.count; i++)
         TRY(cli_await_standing(connection, region.nodes[i % region.count], state, options->wait_s));

@@ -293,10 +293,12 @@ static enum status wait_ready(struct sql_client *client, uint64_t timeout_ns, st
 /* ---- asking ---------------------------------------------------------------------------------- */
 
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
-                                   const char *user, const char *database, uint64_t timeout_ns) {
+                                   const char *user, const char *database, bool is_direct,
+                                   uint64_t timeout_ns) {
     static const struct stream_handler handler = {
         .on_input = on_input, .on_drain = send_copy_data, .on_close = on_close};
-    static const char *const settings[] = {"application_name", "cairn", NULL};
+    const char *const settings[] = {"application_name", "cairn", is_direct ? "cairn.direct" : NULL,
+                                    "on", NULL};
     struct sql_client *client = MEM_NEW(struct sql_client);
     client->env = env;
     client->port = port;
@@ -325,7 +327,7 @@ enum status sql_client_await_startup(struct sql_client *client,
 enum status sql_client_connect(struct env *env, const char *host, uint16_t port, const char *user,
                                const char *database, uint64_t timeout_ns, struct sql_client **out,
                                struct error *error) {
-    struct sql_client *client = sql_client_dial(env, host, port, user, database, timeout_ns);
+    struct sql_client *client = sql_client_dial(env, host, port, user, database, false, timeout_ns);
     enum status status = wait_ready(client, timeout_ns, error);
     if (status == STATUS_OK) {
         *out = client;

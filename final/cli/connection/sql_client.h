@@ -58,9 +58,10 @@ enum status sql_client_query(struct sql_client *client, struct slice sql,
                              uint64_t timeout_ns, bool *failed, struct error *error) MUST_CHECK;
 
 /* The same without running the loop, for an env that somebody else runs (a simulated machine's):
- * dial, look until the client is ready, ask, look again. */
+ * dial, look until the client is ready, ask, look again. `is_direct` sets cairn.direct. */
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
-                                   const char *user, const char *database, uint64_t timeout_ns);
+                                   const char *user, const char *database, bool is_direct,
+                                   uint64_t timeout_ns);
 /* Runs the loop until a client that was just dialed is ready. The handler hears the server's
  * notices and parameters. Fails as sql_client_connect does; the caller then closes the client. */
 enum status sql_client_await_startup(struct sql_client *client,

@@ -39,6 +39,7 @@ static enum status check_serving(const struct cli_launch *launch, unsigned node)
     bool failed = true;
     uint64_t id = 0;
     arena_reset(&connection->arena);
+    connection->is_direct = true; /* an operator may have drained it */
     TRY(cli_connect_sql(connection, &endpoint, &(struct cli_sql_login){.timeout_ns = 3 * NS_PER_S},
                         &client, error));
     enum status status = sql_client_query(client, SLICE_LITERAL("SELECT 1"), NULL, NULL,

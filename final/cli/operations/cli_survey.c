@@ -121,7 +121,9 @@ enum status cli_ask_health(struct cli_connection *connection, const struct cli_e
     const NodeStatus *status = reply.message;
     if (status == NULL)
         return error_set(&connection->error, STATUS_UNAVAILABLE, "its answer is malformed");
-    const char *trouble = node_trouble(status, &connection->arena);
+    NodeStatus undrained = *status; /* a drain concerns only clients */
+    undrained.drain = NODE_STATUS__DRAIN__SERVING;
+    const char *trouble = node_trouble(&undrained, &connection->arena);
     if (trouble != NULL) return error_set(&connection->error, STATUS_UNAVAILABLE, "%s", trouble);
     if (node_id != NULL) *node_id = status->node_id;
     return STATUS_OK;

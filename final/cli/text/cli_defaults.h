@@ -18,6 +18,7 @@ enum { CLI_NODES_MAX = 15, CLI_ROUND_TRIP_MAX_MS = 300 };
 #define CLI_DEFAULT_DIR "data"
 #define CLI_DEFAULT_DATABASE "cairn"
 #define CLI_DEFAULT_WAIT_S 60
+#define CLI_DEFAULT_CLIENT_WAIT_S 75 /* above the common connection lifetime of a minute */
 #define CLI_DEFAULT_LOG_LINES 20
 #define CLI_DEFAULT_ROUND_TRIP_MS 150
 #define CLI_DEFAULT_BACKUP_TTL_HOURS 48

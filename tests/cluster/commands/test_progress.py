@@ -50,7 +50,7 @@ def commands_say_what_they_wait_for():
     with Cluster() as cluster:
         cluster.cairn("sql", "-c", "CREATE TABLE t (a int)")
         etcdctl([cluster.port], "snapshot", "save", f"{cluster.directory}/snapshot")
-        with at_terminal(cluster, "sql") as prompt:
+        with at_terminal(cluster, "sql", "--direct") as prompt:
             prompt.expect("cairn=> ")
             prompt.type("SELECT pg_sleep(100);\r")
             prompt.expect(r"[3-9] s: running")

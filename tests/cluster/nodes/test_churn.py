@@ -146,7 +146,7 @@ class Churn(Campaign):
         self.cluster.add()
 
     def drain(self, node):
-        self.cluster.order("drain", node.number)
+        self.cluster.order("drain", node.number, "--client-wait=0")
         self.stranded = self.cluster.ranges_that_need(node)
         node.process.terminate()
         equal(0, node.await_end(), f"the exit status of node {node.number}")
@@ -154,7 +154,7 @@ class Churn(Campaign):
         self.cluster.order("resume", node.number)
 
     def remove(self, node):
-        self.cluster.order("remove", node.number)
+        self.cluster.order("remove", node.number, "--client-wait=0")
         node.await_end()
         within(node.log_tail(), "was removed from the cluster")
         self.cluster.nodes.remove(node)

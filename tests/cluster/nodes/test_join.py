@@ -140,7 +140,7 @@ def a_rolling_restart_fails_no_statement_of_clients_that_reconnect():
         teller.start()
     until("all are at work", lambda: all(teller.done > 10 or teller.problem for teller in tellers))
     began = time.monotonic()
-    code, text = run_program([CAIRN, "cluster", "restart", *flags], 120)
+    code, text = run_program([CAIRN, "cluster", "restart", "--client-wait=0", *flags], 120)
     took_s, done = time.monotonic() - began, [teller.done for teller in tellers]
     until("all go on", lambda: all(teller.done > then or teller.problem for teller, then in zip(tellers, done)))
     stopping.set()

@@ -62,7 +62,7 @@ def check_connecting_without_a_quorum(cluster):
 
     def connect():
         with contextlib.suppress(OSError, pgwire.Lost, pgwire.PgError):
-            return cluster[3].connect(database="late")
+            return cluster[3].connect(database="late", options="-c cairn.direct=on")
 
     with until("the node accepts clients", connect) as sql:
         equal("1", sql.query("SELECT 1").value)

@@ -25,7 +25,7 @@ def no_transaction_that_was_reported_as_failed_is_stored():
         until("transactions succeed", lambda: clients.successes() >= goal, 120)
 
     def drain(node):
-        until("the drain", lambda: cluster.cairn("node", "drain", node.number)[0] == 0, 120)
+        until("the drain", lambda: cluster.cairn("node", "drain", node.number, "--client-wait=0")[0] == 0, 120)
         until("the node is resumed", lambda: cluster.cairn("node", "resume", node.number)[0] == 0, 120)
 
     def stop(node):
@@ -93,14 +93,15 @@ def a_session_that_ends_during_its_commit_first_answers_it_and_runs_nothing_more
              (extended(timeout, "COMMIT") + extended(later), ["ready"]),
              (simple(f"{timeout}; COMMIT; {later}"), []),
              (extended(timeout, "COMMIT", later), [])]
-    with Cluster() as cluster, cluster[1].connect() as admin:
+    direct = "-c cairn.direct=on"  # node 1 may find itself cut off
+    with Cluster() as cluster, cluster[1].connect(options=direct) as admin:
         admin.run("CREATE TABLE t (id int PRIMARY KEY)")
-        clients = [cluster[1].connect() for _ in cases]
+        clients = [cluster[1].connect(options=direct) for _ in cases]
         for key, client in enumerate(clients, 1):
             client.run(f"BEGIN; INSERT INTO t VALUES ({key})")
         # libpq reports only the last result before ReadyForQuery.
         psql = spawn(["psql", "-XAt", "-h", "127.0.0.1", "-p", str(cluster[1].port), "-U", "cairn"], text=True,
-                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                     env={**os.environ, "PGOPTIONS": direct}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         print("BEGIN\\; INSERT INTO t VALUES (5) RETURNING pg_backend_pid();", file=psql.stdin, flush=True)
         _, psql_pid, _ = (psql.stdout.readline().strip() for _ in range(3))
         with commits_held(cluster):

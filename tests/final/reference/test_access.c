@@ -153,7 +153,8 @@ static void on_sql_message(void *arg, bool is_error, struct slice body) {
 /* False if the login fails. */
 static bool run_sql(const char *sql) {
     static const struct sql_client_handler handler = {.message = on_sql_message};
-    struct sql_client *client = sql_client_dial(scene.env, scene.host, PORT, "", "cairn", NS_PER_S);
+    struct sql_client *client =
+        sql_client_dial(scene.env, scene.host, PORT, "", "cairn", false, NS_PER_S);
     assert_true(sim_run_until(scene.sim, sql_is_done, client, 30 * NS_PER_S));
     bool admitted = sql_client_look(client, NULL) == STATUS_OK;
     if (admitted) sql_client_ask(client, slice_of_string(sql), &handler, (void *)sql);
