@@ -18,6 +18,7 @@
 #include "range_merge.h"
 #include "range_names.h"
 #include "range_service.h"
+#include "store_quiesce.h"
 
 #define SPLIT_TIMEOUT_NS (30 * NS_PER_S)
 #define HEALTH_INTERVAL_NS (3 * NS_PER_S) /* longer than an election */
@@ -144,9 +145,11 @@ static enum status ask_to_transfer(struct cli_connection *connection,
                                    struct error *error) {
     struct question to_heir = *transfer;
     to_heir.audience = THE_HEIR;
+    bool is_forced = ((const Cairn__RangeTransfer *)transfer->message)->force;
+    uint64_t limit_ns = TAKE_OVER_NS + (is_forced ? STORE_QUIESCE_LIMIT_NS : 0);
     for (int round = 0; round < TRANSFER_ROUNDS; round++) {
         TRY(ask_leader(connection, transfer, reply, error));
-        uint64_t give_up_ns = env_now_ns(connection->env) + TAKE_OVER_NS;
+        uint64_t give_up_ns = env_now_ns(connection->env) + limit_ns;
         while (env_now_ns(connection->env) < give_up_ns) {
             if (ask_nodes(connection, &to_heir, reply, error) == STATUS_OK) return STATUS_OK;
             cli_pause(connection->env, LOOK_INTERVAL_NS);

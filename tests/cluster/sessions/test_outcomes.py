@@ -101,7 +101,8 @@ def a_session_that_ends_during_its_commit_first_answers_it_and_runs_nothing_more
             client.run(f"BEGIN; INSERT INTO t VALUES ({key})")
         # libpq reports only the last result before ReadyForQuery.
         psql = spawn(["psql", "-XAt", "-h", "127.0.0.1", "-p", str(cluster[1].port), "-U", "cairn"], text=True,
-                     env={**os.environ, "PGOPTIONS": direct}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                     env={**os.environ, "PGOPTIONS": direct},
+                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         print("BEGIN\\; INSERT INTO t VALUES (5) RETURNING pg_backend_pid();", file=psql.stdin, flush=True)
         _, psql_pid, _ = (psql.stdout.readline().strip() for _ in range(3))
         with commits_held(cluster):
