@@ -48,22 +48,13 @@ static void cut_into_pieces(struct txn *txn, struct txn_parts *parts) {
 static void add_writes(struct txn *txn, struct txn_parts *parts) {
     struct write_iterator it = write_set_seek(&txn->writes, SLICE_EMPTY, false, UINT64_MAX);
     for (size_t count = 1; write_iterator_valid(&it); write_iterator_next(&it, false), count++) {
-        const struct write_version *version = write_iterator_version(&it);
-        Cairn__TxnWrite *write = ARENA_NEW(parts->arena, Cairn__TxnWrite);
-        cairn__txn_write__init(write);
-        write->key = rpc_bytes(write_iterator_key(&it));
-        write->value = rpc_bytes(write_version_value(version));
-        write->deleted = version->deleted;
-        write->must_be_absent = version->must_be_absent;
-        write->skip = version->deleted && version->must_be_absent; /* there is nothing to delete */
-        if (txn->writes_all_tombstones) write->skip = false;
-        txn_parts_add_write(parts, write);
+        txn_parts_add_write(parts, &it);
         if (count % WRITES_PER_TURN == 0) txn_let_others_run();
     }
 }
 
 void txn_split(struct txn *txn, struct txn_parts *parts) {
-    txn_parts_init(parts, txn->manager->options.kv, &txn->call_arena);
+    txn_parts_init(parts, txn->manager->options.kv, &txn->writes, &txn->call_arena);
     if (txn->writes.bytes > txn_window_bytes(txn)) cut_into_pieces(txn, parts);
     txn_split_reads(txn, &txn->reads, parts);
     txn_split_predicates(&txn->lock_log, parts);
@@ -74,8 +65,29 @@ void txn_split(struct txn *txn, struct txn_parts *parts) {
     txn_split_fences(txn, parts, HLC_MAX);
 }
 
+/* These messages take more memory than narrow rows do, so they exist for one part at a time. */
+static Cairn__TxnWrite **list_writes(const struct txn *txn, const struct txn_part *part,
+                                     struct arena *arena) {
+    Cairn__TxnWrite **writes = ARENA_ARRAY(arena, Cairn__TxnWrite *, part->n_writes);
+    struct write_iterator it = part->first_write;
+    for (size_t i = 0; i < part->n_writes; i++, write_iterator_next(&it, false)) {
+        const struct write_version *version = write_iterator_version(&it);
+        Cairn__TxnWrite *write = writes[i] = ARENA_NEW(arena, Cairn__TxnWrite);
+        cairn__txn_write__init(write);
+        write->key = rpc_bytes(write_iterator_key(&it));
+        write->value = rpc_bytes(write_version_value(version));
+        write->deleted = version->deleted;
+        write->must_be_absent = version->must_be_absent;
+        write->skip = version->deleted && version->must_be_absent; /* there is nothing to delete */
+        if (txn->writes_all_tombstones) write->skip = false;
+    }
+    return writes;
+}
+
 void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part *part,
                    struct txn_id commit_id, Cairn__TxnCommit *commit) {
+    struct arena arena;
+    arena_init_from(&arena, &txn->manager->blocks);
     Cairn__TxnId id, commit_id_message;
     txn_fill_id(&id, txn->id);
     txn_fill_id(&commit_id_message, commit_id);
@@ -87,7 +99,7 @@ void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part
     commit->n_reads = part->n_reads;
     commit->predicates = part->predicates;
     commit->n_predicates = part->n_predicates;
-    commit->writes = part->writes;
+    commit->writes = list_writes(txn, part, &arena);
     commit->n_writes = part->n_writes;
     commit->fences = part->fences;
     commit->n_fences = part->n_fences;
@@ -97,6 +109,7 @@ void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part
     commit->yields = txn->lock_log.enabled;
     buf_clear(out);
     rpc_pack(out, &commit->base);
+    arena_deinit(&arena);
 }
 
 /* ---- patience ------------------------------------------------------------------------------- */

@@ -88,7 +88,7 @@ static enum status refresh_wave(struct txn *txn, const struct txn_part *parts, s
 
 static enum status refresh_parts(struct txn *txn, hlc_timestamp to, struct error *error) {
     struct txn_parts parts;
-    txn_parts_init(&parts, txn->manager->options.kv, &txn->call_arena);
+    txn_parts_init(&parts, txn->manager->options.kv, &txn->writes, &txn->call_arena);
     txn_split_reads(txn, txn->isolation == TXN_SNAPSHOT ? &txn->seen : &txn->reads, &parts);
     txn_split_fences(txn, &parts, to);
     for (size_t i = 0; i < parts.count; i += MAX_RANGES_AT_ONCE)

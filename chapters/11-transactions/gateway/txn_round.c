@@ -111,6 +111,8 @@ static void go_on(struct txn_round *round) {
     while (round->sent < round->count && has_room(round, &round->parts[round->sent])) {
         struct txn_round_part *part = &round->parts[round->sent++];
         round->sent_bytes += part->size_bytes;
+        if (round->pack != NULL) round->pack(round->pack_arg, round->sent - 1, &part->payload);
+        part->call.payload = buf_slice(&part->payload);
         part->call.request.deadline_ns = round->deadline_ns;
         kv_start(round->kv, &part->call);
     }
@@ -152,6 +154,7 @@ static void part_done(struct kv_call *call, enum status status, struct slice rep
         round->cut_short = true;
         cancel_unsent(round, &part->error);
     }
+    if (round->pack != NULL) buf_deinit(&part->payload);
     round->sent_bytes -= part->size_bytes;
     round->left--;
     go_on(round);
@@ -170,7 +173,6 @@ void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
         part->round = round;
         part->call = (struct kv_call){.command = command,
                                       .key = part->key,
-                                      .payload = buf_slice(&part->payload),
                                       .idempotent = true,
                                       .request = *request,
                                       .done = part_done,
@@ -187,6 +189,7 @@ enum status txn_round_await(struct txn_round *round, struct kv *kv, uint32_t com
     while (round->left > 0) {
         if (co_await() == STATUS_OK || round->left == 0) continue;
         round->done = NULL;
+        if (round->pack != NULL) cancel_unsent(round, &(struct error){.status = STATUS_CANCELLED});
         return STATUS_CANCELLED;
     }
     return STATUS_OK;

@@ -50,6 +50,10 @@ struct txn_round {
     struct arena arena;
     void (*done)(void *arg); /* all have answered; NULL: the round frees itself */
     void *arg;
+    /* Unless it is NULL, fills in a part's payload just before that is sent, so that a large
+     * transaction is never in memory twice. It is not called after txn_round_await has returned. */
+    void (*pack)(void *arg, size_t index, struct buf *payload);
+    void *pack_arg;
     struct txn_round_heartbeat heartbeat;
 };
 
@@ -69,7 +73,8 @@ void txn_round_keep_alive(struct txn_round *round, struct env *env, struct txn_i
 /* `done` comes in this call or later. Answers are TxnCommitReply, or of no interest. */
 void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
                      const struct request *request, void (*done)(void *arg), void *arg);
-/* The same for a coroutine. Not OK: it was cancelled, and the round is gone. */
+/* The same for a coroutine. Not OK: it was cancelled, and the round is gone. Parts that were
+ * still to be packed are then never sent. */
 enum status txn_round_await(struct txn_round *round, struct kv *kv, uint32_t command,
                             const struct request *request) MUST_CHECK;
 

@@ -3,10 +3,10 @@
 
 #include "codec.h"
 #include "rpc.h"
-#include "write_set.h"
 
-void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena) {
-    *parts = (struct txn_parts){.kv = kv, .arena = arena};
+void txn_parts_init(struct txn_parts *parts, struct kv *kv, const struct write_set *writes,
+                    struct arena *arena) {
+    *parts = (struct txn_parts){.kv = kv, .writes = writes, .arena = arena};
 }
 
 static bool holds(const struct txn_part *part, struct slice key) {
@@ -79,12 +79,12 @@ static void touch(struct txn_part *part, struct slice key) {
     if (slice_compare(key, part->first) < 0) part->first = key;
 }
 
-void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write) {
-    struct txn_part *part = part_of(parts, rpc_slice(write->key));
-    touch(part, rpc_slice(write->key));
-    ARENA_GROW(parts->arena, part->writes, part->n_writes);
-    part->writes[part->n_writes++] = write;
-    part->size_bytes += write_set_cost_bytes(write->key.len, write->value.len);
+void txn_parts_add_write(struct txn_parts *parts, const struct write_iterator *write) {
+    struct slice key = write_iterator_key(write);
+    struct txn_part *part = part_of(parts, key);
+    touch(part, key);
+    if (part->n_writes++ == 0) part->first_write = *write;
+    part->size_bytes += write_set_cost_bytes(key.len, write_iterator_version(write)->value_len);
 }
 
 /* The part in which a span begins. */
@@ -155,16 +155,14 @@ static bool reads_under(const struct txn_part *part, struct slice prefix) {
     return false;
 }
 
-static bool writes_under(const struct txn_part *part, struct slice prefix) {
-    size_t low = 0, high = part->n_writes;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (slice_compare(rpc_slice(part->writes[middle]->key), prefix) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < part->n_writes && slice_has_prefix(rpc_slice(part->writes[low]->key), prefix);
+static bool writes_under(const struct txn_parts *parts, const struct txn_part *part,
+                         struct slice prefix) {
+    if (part->n_writes == 0) return false;
+    struct write_iterator write = part->first_write;
+    if (slice_compare(write_iterator_key(&write), prefix) < 0)
+        write = write_set_seek(parts->writes, prefix, false, UINT64_MAX);
+    return write_iterator_valid(&write) && holds(part, write_iterator_key(&write)) &&
+           slice_has_prefix(write_iterator_key(&write), prefix);
 }
 
 static bool raises(const struct txn_part *part, struct slice prefix) {
@@ -190,7 +188,7 @@ bool txn_parts_add_fence(struct txn_parts *parts, Cairn__KvFence *fence) {
     for (size_t i = 0; i < parts->count; i++) {
         struct txn_part *part = &parts->parts[i];
         struct slice prefix = rpc_slice(fence->prefix);
-        if (!writes_under(part, prefix) && !reads_under(part, prefix)) continue;
+        if (!writes_under(parts, part, prefix) && !reads_under(part, prefix)) continue;
         any = true;
         part = who_asks(parts, part, prefix);
         if (part->n_fences > 0 && part->fences[part->n_fences - 1] == fence) continue;

@@ -5,6 +5,7 @@
 #include "arena.h"
 #include "kv.h"
 #include "txn.pb-c.h"
+#include "write_set.h"
 
 struct txn_part {
     struct slice range_start, range_end; /* as far as known */
@@ -14,7 +15,7 @@ struct txn_part {
     size_t n_reads;
     Cairn__TxnPredicate **predicates;
     size_t n_predicates;
-    Cairn__TxnWrite **writes;
+    struct write_iterator first_write; /* the others follow it in the write set */
     size_t n_writes;
     uint64_t size_bytes; /* of the writes, as the write set counts */
     Cairn__KvFence **fences;
@@ -25,7 +26,8 @@ struct txn_part {
 
 struct txn_parts {
     struct kv *kv;
-    struct arena *arena; /* of everything here */
+    const struct write_set *writes; /* borrowed, and unchanged while the parts live */
+    struct arena *arena;            /* of everything here */
     struct txn_part *parts;
     size_t count;
     /* the places of the parts, in the order of their keys, while keys are added */
@@ -35,14 +37,16 @@ struct txn_parts {
     size_t last; /* where the last key went: the next one often follows it */
 };
 
-void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena);
+void txn_parts_init(struct txn_parts *parts, struct kv *kv, const struct write_set *writes,
+                    struct arena *arena);
 /* Parts are cut at this key as if a range began there. Borrowed; in ascending order, and before
  * anything else is added. */
 void txn_parts_add_border(struct txn_parts *parts, struct slice key);
 /* A span that lies in several ranges is cut at their borders. */
 void txn_parts_add_read(struct txn_parts *parts, const Cairn__TxnSpan *span);
 void txn_parts_add_predicate(struct txn_parts *parts, const Cairn__TxnPredicate *predicate);
-void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write);
+/* Every write of parts->writes, in ascending order. */
+void txn_parts_add_write(struct txn_parts *parts, const struct write_iterator *write);
 /* Whether a key with this prefix may lie in [start, end), or be `start`. */
 bool txn_span_meets(struct slice start, struct slice end, bool point, struct slice prefix);
 /* Into each part where one of its keys is read or written. So after all reads and writes, which

@@ -427,7 +427,7 @@ TEST("11", 0, a_scan_over_very_many_ranges_is_soon_cut_into_parts) {
     span.start = rpc_bytes(slice_of(start, sizeof(start)));
     span.end = rpc_bytes(slice_of(end, sizeof(end)));
     arena_init(&arena, 0);
-    txn_parts_init(&parts, &kv, &arena);
+    txn_parts_init(&parts, &kv, NULL, &arena);
     clock_t began = clock();
     txn_parts_add_read(&parts, &span);
     assert_true(clock() - began < 2 * CLOCKS_PER_SEC);

@@ -52,6 +52,20 @@ TEST("11", 1, a_gateway_that_dies_after_any_piece_leaves_all_or_nothing) {
         play(die_on_the_way, messages, PIECE_BYTES);
 }
 
+static void cancel_on_the_way(void *arg) {
+    struct scene *scene = arg;
+    struct co *gateway;
+    range_kv_delay(scene->kv, 10 * NS_PER_MS);
+    assert_status(STATUS_OK, co_spawn(scene->node.pool, commit_slowly, scene, &gateway));
+    pause_for(scene, 5 * NS_PER_MS);
+    co_cancel(gateway);
+    expect_all(scene, "");
+    assert_status(STATUS_UNKNOWN_OUTCOME, scene->committed);
+}
+TEST("11", 0, a_cancelled_commit_packs_no_more_pieces_from_its_freed_transaction) {
+    play(cancel_on_the_way, INT32_MAX, PIECE_BYTES);
+}
+
 static void count_names(void *arg) {
     struct scene *scene = arg;
     struct buf reply = BUF_INIT;
