@@ -10,7 +10,7 @@ LIVE_ABSENT += %/sql_unicode.c %/sql_regex.c %/sql_regex_translate.c %/sql_funct
 LIVE_ABSENT += chapters/16-etcd/% gen/16-etcd/% $(patsubst %,chapters/17-operations/%/%,demo security backup)
 LIVE_ABSENT += %/backup.pb-c.c %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c
 LAYERS_SRC  := $(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))
-LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) \
+LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/owner_guard.c \
                $(patsubst %,final/cli/%.c,sql/cli_answer text/cli_table connection/sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(LAYERS_SRC)) chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) \
                $(sort $(wildcard final/live/*.c final/live/browser/*.c))

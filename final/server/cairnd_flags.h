@@ -59,7 +59,5 @@ enum status cairnd_flag_check(const char *text, const char *certs_dir,
  * or --version, and with status 2 and a message if the command line is wrong. */
 void cairnd_flags_parse(int argc, char **argv, struct cairnd_flags *flags);
 void cairnd_flags_deinit(struct cairnd_flags *flags);
-/* Whether only this machine can reach the node. */
-bool cairnd_listens_on_loopback(const struct cairnd_flags *flags);
 
 #endif

@@ -104,22 +104,22 @@ def directories_of_release_0_2_open_on_every_engine():
 
 
 @test
-def data_of_release_0_2_keeps_ctype_c_and_is_found_under_any_name_also_after_a_restore():
+def data_of_release_0_2_keeps_ctype_c_and_is_found_in_the_default_database_also_after_a_restore():
     def lower_in(cluster, database):
         with cluster[1].connect(database=database) as sql:
             return sql.query("SELECT lower('É')").value
 
     backups = temporary_directory()
     with cluster_of("", 1, directory=unpack(LEVEL_0, "killed")) as source, cluster_of("", 1) as target:
-        with source[1].connect(database="shop") as sql:
+        with source[1].connect() as sql:
             check_documents(source[1], "samples", "p")
             rows = sql.query("SELECT count(*) FROM samples").value
-            equal("É", lower_in(source, "shop"))
+            equal("É", lower_in(source, "cairn"))
             cairn(source, 0, "backup", f"--to={backups}")
             sql.run("CREATE DATABASE fresh")
-        with source[1].connect(database="other") as sql:
+        with source[1].connect(database="postgres") as sql:
             equal(rows, sql.query("SELECT count(*) FROM samples").value)
-        equal(["É", "é"], [lower_in(source, database) for database in ("shop", "fresh")])
+        equal(["É", "é"], [lower_in(source, database) for database in ("cairn", "fresh")])
         cairn(target, 0, "restore", f"--from={backups}")
         equal("É", lower_in(target, "cairn"))
         equal(expected(LEVEL_0), run_checks(LEVEL_0, target[1]))

@@ -1,9 +1,10 @@
 /* sql_database.h - databases as sessions use them.
  *
  * A database is a namespace: table ids are global, and names are stored under the database's id. A
- * client that connects to a database that was never created uses database 0. Once it has written
- * there, the name is recorded as an *alias* of database 0. CREATE DATABASE refuses an alias,
- * because the new database would hide that client's tables.
+ * client that names no database sends its user's name. If that stands for the administrator
+ * (sql_roles.h) and no database has it, the client uses database 0. Once it has written there, the
+ * name is recorded as an *alias* of database 0. CREATE DATABASE refuses an alias, because the new
+ * database would hide that client's tables. Releases up to 0.11 recorded any name in this way.
  *
  * Functions that return a status may suspend. */
 #ifndef CAIRN_SQL_DATABASE_H

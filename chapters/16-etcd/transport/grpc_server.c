@@ -155,13 +155,14 @@ static void open_session(struct grpc_connection *connection) {
                                                         HTTP2_CONNECTION_WINDOW_BYTES));
 }
 
-static void on_accept(void *arg, struct stream *socket) {
+static void open_connection(struct grpc_server *server, struct stream *socket,
+                            const char *refusal) {
     static const struct stream_handler handler = {
         .on_input = on_activity, .on_drain = on_activity, .on_close = on_close};
-    struct grpc_server *server = arg;
     struct grpc_connection *connection = MEM_NEW(struct grpc_connection);
     connection->server = server;
     connection->socket = socket;
+    connection->refusal = refusal;
     connection->task = (struct run_item){
         .env = server->options.env, .callback = connection_run, .arg = connection};
     open_session(connection);
@@ -175,6 +176,14 @@ static void on_accept(void *arg, struct stream *socket) {
         connection_go_away(connection, is_surplus ? "too many connections" : "shutting down");
         connection_fail(connection);
     }
+}
+
+static void on_accept(void *server, struct stream *socket) {
+    open_connection(server, socket, NULL);
+}
+
+void grpc_server_refuse(struct grpc_server *server, struct stream *socket, const char *reason) {
+    open_connection(server, socket, reason);
 }
 
 static enum port_match recognize(struct slice first) {

@@ -44,7 +44,10 @@ struct grpc_server *grpc_server_new(const struct grpc_server_options *options);
 void grpc_server_drain(struct grpc_server *server, void (*done)(void *arg), void *arg);
 /* Cancels all calls and closes all connections. NULL is fine. */
 void grpc_server_free(struct grpc_server *server);
-/* Returns the protocol to pass to port_add. */
+/* Returns the protocol to pass to port_add. Its `arg` is the server. */
 struct port_protocol grpc_server_protocol(struct grpc_server *server);
+/* Takes over a connection as that protocol does, but fails all its calls with PERMISSION_DENIED and
+ * the static text `reason`. Clients show the status of a call, but not why a connection closed. */
+void grpc_server_refuse(struct grpc_server *server, struct stream *socket, const char *reason);
 
 #endif

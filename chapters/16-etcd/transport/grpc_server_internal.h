@@ -25,6 +25,7 @@ struct grpc_server {
 struct grpc_connection {
     struct grpc_server *server;
     struct stream *socket;
+    const char *refusal; /* why every call fails; NULL: calls are served */
     nghttp2_session *session;
     struct place place;
     struct places waiting, ready; /* every stream is in one of them */

@@ -215,7 +215,9 @@ static void open_call(struct grpc_stream *stream) {
     struct grpc_call *call = &stream->call;
     const char *path = call_metadata(call, ":path");
     counter_add(stream->connection->server->calls_total, 1);
-    if (stream->request.headers.len > GRPC_MAX_METADATA_BYTES) {
+    if (stream->connection->refusal != NULL) {
+        fail_call(stream, GRPC_PERMISSION_DENIED, stream->connection->refusal);
+    } else if (stream->request.headers.len > GRPC_MAX_METADATA_BYTES) {
         fail_call(stream, GRPC_RESOURCE_EXHAUSTED, "request metadata is too large");
     } else if (path == NULL || !is_grpc(stream)) {
         refuse_media_type(stream);

@@ -226,7 +226,7 @@ def a_dump_creates_its_database_and_connects_to_it():
         equal(b"dumped\n", sql(f"--database={name}", "-c", "COPY t TO STDOUT")[1])
         within(sql("-c", "\\l")[1].decode(), name)
     equal(0, sql("-c", "\\c postgres", "-c", "\\c template1", "-c", "\\c")[0])
-    within(sql("--database=shpo", "-c", "")[2], "never created")
+    within(sql("--database=shpo", "-c", "")[2], 'database "shpo" does not exist')
 
 
 @test

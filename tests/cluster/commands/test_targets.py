@@ -249,7 +249,7 @@ def an_unreadable_lock_is_no_sign_of_a_running_node():
     cluster, copy = LocalCluster(nodes=1).start(), LocalCluster(nodes=1)
     cluster.stop()
     shutil.copytree(cluster.directory, copy.directory, dirs_exist_ok=True)
-    cluster.start()
+    cluster.start("--insecure")
     user = {"user": 65534} if os.getuid() == 0 else {}  # root can read everything
     stranger = spawn(["sleep", "600"], **user)
     Path(copy.directory, "n1.pid").write_text(f"{stranger.pid}\n")

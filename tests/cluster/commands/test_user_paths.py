@@ -69,7 +69,7 @@ def folders_named_log_and_engine_do_not_make_a_node():
 
 @test
 def files_of_another_user_are_reported_as_unreadable_and_not_as_foreign():
-    cluster, folder = LocalCluster(nodes=1).start("--cache=32M"), Path(temporary_directory())
+    cluster, folder = LocalCluster(nodes=1).start("--cache=32M", "--insecure"), Path(temporary_directory())
     folder.chmod(0o755)
     (folder / "LOCK").write_text("1234\n")
     (folder / "LOCK").chmod(0)

@@ -137,8 +137,8 @@ def a_named_feed_syncs_a_file_that_it_could_not_open():
         if os.getuid() == 0:
             os.setuid(65534)
 
-    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql, tempfile.TemporaryFile() as output, \
-            tempfile.TemporaryDirectory() as public:
+    with Cluster(nodes=1, flags=["--insecure"]) as cluster, cluster[1].connect() as sql, \
+            tempfile.TemporaryFile() as output, tempfile.TemporaryDirectory() as public:
         sql.query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
         os.fchmod(output.fileno(), 0)
         os.chmod(public, 0o755)

@@ -31,6 +31,22 @@ def an_empty_directory_must_be_told_whether_to_found_or_to_join():
 
 
 @test
+def a_lone_founder_that_has_lost_its_disk_founds_no_second_cluster():
+    with Cluster() as cluster:
+        founder = cluster[1]
+        make_table(founder)
+        founder.kill()
+        shutil.rmtree(founder.data)
+        command = [CAIRND, f"--port={founder.port}", f"--data={founder.data}", *cluster.flags]
+        for flag in "--found", f"--found=127.0.0.1:{founder.port}":
+            code, text = run_program([*command, flag])
+            assert code != 0, text
+            within(text, "expects a node at this address", "replace --found with --join=127.0.0.1:")
+        founder.command = lambda: [*command, f"--join=127.0.0.1:{cluster[2].port}"]
+        equal("2", value(founder.start().await_serving(), "SELECT count(*) FROM t"))
+
+
+@test
 def a_node_that_has_joined_serves_and_tells_of_the_whole_cluster():
     with Cluster(nodes=2) as cluster:
         make_table(cluster[1])

@@ -126,7 +126,7 @@ def check_schema_changes_have_no_extra_privileges(admin, app):
 def privileges_hold_on_every_node():
     with Cluster() as cluster, cluster[1].connect() as default:
         default.query("CREATE DATABASE shop")
-        with cluster[1].connect(database="shop", user="anyone") as admin:
+        with cluster[1].connect(database="shop", user="postgres") as admin:
             admin.run("""SET log_min_duration_statement = 0; CREATE ROLE staff; CREATE USER app IN ROLE staff;
                 CREATE SCHEMA s; CREATE TABLE s.t (id serial PRIMARY KEY, v int CHECK (v < 100));
                 CREATE VIEW s.v AS SELECT * FROM s.t; INSERT INTO s.t (v) VALUES (1);
@@ -193,7 +193,7 @@ TABLE s.t;
 
 @test
 def pg_dumpall_carries_databases_roles_and_grants():
-    with Cluster(nodes=1) as source, Cluster(nodes=1, flags=["--strict-databases"]) as target:
+    with Cluster(nodes=1) as source, Cluster(nodes=1) as target:
         strict = ("-XAq", "-v", "ON_ERROR_STOP=1")
         client("psql", source[1], *strict, script=SETUP)
         dump = client("pg_dumpall", source[1]).stdout
