@@ -5,10 +5,12 @@
 #include "env_uv.h"
 #include "range_hand_over.h"
 #include "replica_hand_over.h"
+#include "sql_sequence_usage.h"
 #include "store_quiesce.h"
 
 #define POLL_NS (5 * NS_PER_MS)
 #define HANDSHAKE_LIMIT_NS (500 * NS_PER_MS)
+#define WRITE_BACK_LIMIT_NS NS_PER_S
 
 static void on_poll(void *arg) {
     struct cairnd_shutdown *shutdown = arg;
@@ -57,14 +59,29 @@ static void pause_listener(void *arg) {
 
 /* ---- the node ------------------------------------------------------------------------------- */
 
+/* Sessions may keep a sequence busy, so there is nothing to wait for while they remain. */
+static bool are_sequences_written_back(const struct cairnd_shutdown *shutdown) {
+    const struct cairn_node *node = shutdown->node;
+    return node->sql == NULL || pg_server_remaining_sessions(node->pg) > 0 ||
+           !sql_sequence_usage_any_busy(node->sql);
+}
+
+static void on_node_shut_down(void *shutdown) {
+    await(shutdown, are_sequences_written_back, WRITE_BACK_LIMIT_NS, pause_listener);
+}
+
 static void shut_down_node(void *arg) {
     struct cairnd_shutdown *shutdown = arg;
-    cairn_node_shutdown(shutdown->node, pause_listener, shutdown);
+    cairn_node_shutdown(shutdown->node, on_node_shut_down, shutdown);
+}
+
+static void on_grpc_drained(void *shutdown) {
+    await(shutdown, are_sequences_written_back, WRITE_BACK_LIMIT_NS, shut_down_node);
 }
 
 static void drain_grpc(void *arg) {
     struct cairnd_shutdown *shutdown = arg;
-    cairn_node_drain_grpc(shutdown->node, shut_down_node, shutdown);
+    cairn_node_drain_grpc(shutdown->node, on_grpc_drained, shutdown);
 }
 
 /* ---- the client wait ------------------------------------------------------------------------ */

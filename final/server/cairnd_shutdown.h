@@ -2,7 +2,8 @@
  *
  *  1. Only with a client wait: drain the SQL clients, and then transfer the leaderships in a way
  *     that spares the row locks of other nodes' clients.
- *  2. cairn_node_drain_grpc and cairn_node_shutdown.
+ *  2. cairn_node_drain_grpc and cairn_node_shutdown. Before and after the latter, let busy
+ *     sequences write their last values back, so that they skip none.
  *  3. Close the listener, and answer the clients that have just connected. libpq tries its next
  *     host if a connection is refused, but not if it is accepted and then reset.
  *

@@ -33,8 +33,8 @@ def a_clean_stop_leaves_no_gap():
         with node.connect() as sql:
             sql.query("CREATE SEQUENCE s")
             sql.query("DO $$ BEGIN FOR i IN 1..100 LOOP PERFORM nextval('s'); END LOOP; END $$")
-        node.process.send_signal(signal.SIGTERM)
-        node.await_end()
+            node.process.send_signal(signal.SIGTERM)
+            node.await_end()
         equal(101, ask(node.start().await_serving(), "SELECT nextval('s')"))
 
 
