@@ -49,7 +49,9 @@ def stub_of(exercise: Exercise, snippet: Snippet, page: Path) -> Snippet | None:
     if not exercise.signature or snippet.is_diff or f"{exercise.signature} {{" not in "\n".join(snippet.lines):
         return None
     struct = re.match(r"(?:static )?(struct \w+) \w", exercise.signature)
-    zero = f"({struct[1]}){{0}}" if struct else "0"
-    returns = [] if re.match(r"(static )?void \w", exercise.signature) else [f"    return {zero};"]
+    value = f"({struct[1]}){{0}}" if struct else "0"
+    if re.match(r"(static )?const char \*", exercise.signature):  # NULL would crash the given code that calls it
+        value = f'"ERROR {function_of(exercise)} is not written yet"'
+    returns = [] if re.match(r"(static )?void \w", exercise.signature) else [f"    return {value};"]
     todo = f"    {STUB_MARK}{function_of(exercise)} ({page.name}) */"
     return snippet._replace(lines=[*f"{exercise.signature} {{".split("\n"), todo, *returns, "}"])

@@ -49,11 +49,17 @@ def blanked(text: str, with_strings: bool = False) -> str:
     return COMMENT_OR_STRING.sub(blank, text)
 
 
+def comments_in(text: str) -> list[re.Match[str]]:
+    return [match for match in COMMENT_OR_STRING.finditer(text) if match[0][0] == "/"]
+
+
 @functools.cache
 def definitions(text: str) -> dict[str, range]:
     """The lines of each function, `struct x` and `enum x`, with the comment above it, in any style of layout."""
-    lines, masked = text.split("\n"), blanked(text, with_strings=True)
-    is_comment = [bool(line.strip()) and not code.strip() for line, code in zip(lines, masked.split("\n"))]
+    masked = blanked(text, with_strings=True)
+    commented = {at for comment in comments_in(text)
+                 for at in range(text.count("\n", 0, comment.start()), text.count("\n", 0, comment.end()) + 1)}
+    is_comment = [at in commented and not code.strip() for at, code in enumerate(masked.split("\n"))]
     masked = re.sub(r"^[ \t]*#(?:.*\\\n)*.*", lambda match: re.sub(r".", " ", match[0]), masked, flags=re.M)
     found: dict[str, range] = {}
     depth = start = opened = 0

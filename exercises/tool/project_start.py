@@ -154,6 +154,9 @@ def start(options: Options) -> int:
     for name, text in changed.items():
         save(SOURCES / name, text)
         print(f"{'changed' if name in found else 'created'} {SOURCES / name}")
+    if not changed and not typed.left and has_passed(step) and not describe_stubs(SOURCES):
+        print(f"{step.name.capitalize()} has passed already, so nothing was changed.")
+        return 0
     if not changed:
         print("No file was changed.")
     if before and found and not has_passed(before[-1]):

@@ -8,10 +8,11 @@ import contextlib
 import functools
 import itertools
 import re
+from collections import Counter
 from typing import Callable, NamedTuple, Sequence
 
 from chapter import Trouble
-from project_snippets import Snippet, apply_code, apply_diff, blanked, definitions, find_definition
+from project_snippets import Snippet, apply_code, apply_diff, blanked, comments_in, definitions, find_definition
 
 Form = Callable[[str], str]  # reduces a text to what is compared, and keeps its line breaks
 WHOLE_FILE = ("new file", "replace the whole file")
@@ -98,16 +99,25 @@ def typed_share(change: Change, text: str) -> float:
     return 1
 
 
-def has_only_our_comments(text: str, change: Change) -> bool:
-    ours = re.sub(r"[\s*/]", "", "".join(change.earlier))
-    comments = "".join(char if char != code else re.sub(r".", " ", char) for char, code in zip(text, blanked(text)))
-    return all(re.sub(r"[\s*/]", "", line) in ours for line in comments.split("\n"))
+def comment_counts(text: str) -> Counter[str]:
+    """Comments are equal if they differ only in their layout."""
+    return Counter(re.sub(r"[\s*/]", "", comment[0]) for comment in comments_in(text))
+
+
+def loses_comment(change: Change, before: str, after: str) -> bool:
+    """Whether a comment is gone or changed, other than those that the snippet removes from our own file."""
+    snippet = change.snippet
+    apply = apply_diff if snippet.is_diff else apply_code
+    kept = comment_counts("\n".join(apply(lines_in(change.earlier[-1]), snippet.place, snippet.lines)))
+    removed: Counter[str] = Counter()
+    for version in change.earlier:
+        removed |= comment_counts(version) - kept
+    return bool(comment_counts(before) - comment_counts(after) - removed)
 
 
 def is_ours(change: Change, text: str) -> bool:
-    """Whether what the snippet would replace is nothing but our code."""
-    replaced = text_in_scope(change.snippet, text)
-    return has_only_our_comments(replaced, change) and flat(replaced) in (
+    """Whether the code that the snippet would replace is nothing but ours."""
+    return flat(text_in_scope(change.snippet, text)) in (
         flat(text_in_scope(change.snippet, version)) for version in change.earlier)
 
 
@@ -153,10 +163,8 @@ def apply_hunk(lines: list[str], change: Change, hunk: range) -> list[str]:
         keys, old = form(text).split("\n")[scope.start:scope.stop], form(unmarked(above + removed + below)).split("\n")
         ours = flat(text_in_scope(change.snippet, change.earlier[-1]), form)
         span = locate(keys, old, range(len(above), len(above + removed)), ours)
-        if span is None:
-            continue
-        start, stop = scope.start + span.start, scope.start + span.stop
-        if has_only_our_comments("\n".join(lines[start:stop]), change):
+        if span is not None:
+            start, stop = scope.start + span.start, scope.start + span.stop
             return [*lines[:start], *(line[1:] for line in added), *lines[stop:]]
     if changes_code:
         raise Trouble("your code differs from ours there")
@@ -168,20 +176,17 @@ def type_diff(lines: list[str], change: Change) -> list[str]:
         return apply_diff(lines, change.snippet.place, change.snippet.lines)
     if inside := re.fullmatch(r"in `(.+)`", change.snippet.place):
         find_definition(lines, inside[1])
-    result = lines
+    old, new = (flat(unmarked(side_of(change.snippet.lines, mark))) for mark in "-+")
     for hunk in hunks_of(change.snippet.lines):
-        result = apply_hunk(result, change, hunk)
-    if result == lines:
-        raise Trouble("it only changes a comment, which differs from ours")
-    return result
+        before, lines = lines, apply_hunk(lines, change, hunk)
+        if lines == before and old == new:
+            raise Trouble("it only changes a comment, which differs from ours")
+    return lines
 
 
-def type_change(change: Change, text: str | None) -> str:
-    """The file with the snippet in it. `text` is None if the file is missing. Raises Trouble if it does not fit."""
+def type_code(change: Change, text: str) -> str:
+    """Keeps the learner's code, but perhaps not their comments."""
     snippet = change.snippet
-    if text is None and snippet.place != "new file":
-        raise Trouble("there is no such file")
-    text = text or ""
     replaces = snippet.place.startswith("replace")
     names = set() if snippet.is_diff else set(definitions("\n".join(snippet.lines))) & set(definitions(text))
     if change.is_stub and names and not (replaces and is_ours(change, text)):
@@ -202,3 +207,16 @@ def type_change(change: Change, text: str | None) -> str:
     if share > 1 / 2 and not replaces and snippet.place not in WHOLE_FILE:
         raise Trouble("you have a part of it already")
     return "\n".join([*apply_code(lines_in(text), snippet.place, snippet.lines), ""])
+
+
+def type_change(change: Change, text: str | None) -> str:
+    """The file with the snippet in it. `text` is None if the file is missing. Raises Trouble if it does not fit."""
+    if text is None and change.snippet.place != "new file":
+        raise Trouble("there is no such file")
+    text = text or ""
+    typed = type_code(change, text)
+    if not loses_comment(change, text, typed):
+        return typed
+    if change.is_stub and change.snippet.place.startswith("replace"):  # the learner rewrites that function anyway
+        return text
+    raise Trouble("it would change your comment there")
