@@ -102,9 +102,11 @@ def project_actions() -> Iterator[str]:
         highest = max(graded, default=1)
         for stage in (highest, *range(highest + 1, REQUIRED_STAGES.stop)):
             for step in project_steps.steps_left(stage, verdicts_of(stage)):
-                pages = [*walkthrough_pages(stage)[step.number - 1:step.number], page_of(stage)]
-                yield (f"{step.name}: {step.title}\nread {pages[0]}\n"
-                       f"then make project STAGE={stage} STEP={step.number}")
+                pages = walkthrough_pages(stage)[step.number - 1:step.number]
+                commands = [f"make {command} STAGE={stage} STEP={step.number}"
+                            for command in (("start", "project") if pages else ("project",))]
+                yield (f"{step.name}: {step.title}\nread {pages[0] if pages else page_of(stage)}\n"
+                       f"then {', and '.join(commands)}")
 
 
 def pages_to_read(page: str) -> str:

@@ -103,7 +103,7 @@ def record_results(options: Options, graded: list[Scenario], results: list[dict[
     failed = next((result for result in results if result["explained"]), None)
     if failed and (advice := describe_repair(stage, failed["name"], failed["failure"]["step"], verdicts[stage])):
         return advice
-    advice = describe_next(stage, verdicts[stage], after=step.number - 1 if step else 0)
+    advice = describe_next(stage, verdicts[stage], after=step.number - 1 if step else None)
     if any(result["failure"]["kind"] in (Kind.CRASH, *RUNAWAYS) for result in results if result["failure"]):
         advice += "\n      If you have written that already, the mistake may be in any step so far."
     return advice
@@ -137,7 +137,8 @@ def grade(options: Options, advises: bool = True) -> int:
         next_step = record_results(options, list_scenarios(program), results)
     except Trouble as trouble:
         if options.get("JSON") != "1":
-            raise
+            stubs = [] if "SRC" in options else project_steps.describe_stubs(SOURCES)
+            raise Trouble("\n".join([str(trouble), *stubs])) from None
         results, error = [], str(trouble)
     score = sum(result["passed"] for result in results)
     passed = 0 < score == len(results)

@@ -88,10 +88,10 @@ def describe_pages(step: Step) -> str:
                     for page in walkthrough))
 
 
-def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
+def describe_next(stage: int, verdicts: Verdicts, after: int | None = None) -> str:
     """Names the first open step above `after`. A design of one's own may skip the checkpoints, so without `after` it
-    names them all, up to the next other step."""
-    left = [step for step in steps_left(stage, verdicts) if step.number > after]
+    also names the step that follows them."""
+    left = [step for step in steps_left(stage, verdicts) if step.number > (after or 0)]
     if not left:
         if stage + 1 not in STAGES:
             return "That was the last step."
@@ -100,12 +100,11 @@ def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
             return "\n".join(optional).replace("\nNext:", "\nor:  ") + "\n      Both are optional, in either order."
         note = "" if stage + 1 in REQUIRED_STAGES else "\n      This stage is optional."
         return describe_next(stage + 1, {}) + note
-    lines = []
-    for step in left:
-        lines.append(f"{step.name}: {step.title}" + (" (checkpoint)" if step.is_checkpoint else ""))
-        if after or not step.is_checkpoint:
-            break
-    return "Next: " + "\nthen: ".join(lines) + describe_pages(left[0])
+    step, graded = left[0], next((each for each in left if not each.is_checkpoint), None)
+    advice = f"Next: {step.name}: {step.title}{' (checkpoint)' if step.is_checkpoint else ''}{describe_pages(step)}"
+    if after is None and graded and graded != step:
+        advice += f"\n      A design of your own may skip the checkpoints. Its tests begin with {graded.name}."
+    return advice
 
 
 def describe_repair(stage: int, test: str, at_fault: tuple[int, int] | None, verdicts: Verdicts) -> str | None:

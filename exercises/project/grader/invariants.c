@@ -237,9 +237,9 @@ uint64_t invariants_term(unsigned group) {
     return term;
 }
 
-void invariants_expect_stable_leader(uint64_t term) {
+void invariants_expect_stable_leader(const char *step, uint64_t term) {
     if (invariants_term(1) > term + 2)
-        invariants_fail("3.2", 0, "without faults, a leader stays",
+        invariants_fail(step, 0, "without faults, a leader stays",
                         "The term rose from %" PRIu64 " to %" PRIu64 ". Heartbeats must be more "
                         "frequent than election timeouts, and must restart a follower's timer.",
                         term, invariants_term(1));

@@ -13,8 +13,8 @@ unsigned invariants_leader(unsigned group);
 /* The highest term that a node of the group has reported. */
 uint64_t invariants_term(unsigned group);
 /* Fails if the first group has held several elections since `term`. Call it after a time without
- * faults. */
-void invariants_expect_stable_leader(uint64_t term);
+ * faults. `step` is that of invariants_fail. */
+void invariants_expect_stable_leader(const char *step, uint64_t term);
 /* Fails unless every running node commits what its group has committed so far, within 30 s. */
 void invariants_await_followers(void);
 /* Traces each node's state, if it has changed since its last line. */

@@ -8,7 +8,7 @@ static void agreement(void) {
     workload_finish();
     invariants_await_followers();
     client_sleep(10000);
-    invariants_expect_stable_leader(term);
+    invariants_expect_stable_leader("3.2", term);
 }
 
 /* Consecutive seeds stop different nodes. */

@@ -48,14 +48,17 @@ static void read_key(struct client *client, struct key *key, bool retry) {
     if (verdict == VERDICT_UNKNOWN)
         grader_fail_on_key(FAILURE_BAD_HISTORY, key->name,
                            "The checker could not decide the history of key %s.", key->name);
-    if (verdict == VERDICT_NO)
-        grader_fail_on_key(
-            FAILURE_BAD_HISTORY, key->name,
-            "Clients saw a history of key %s that is not linearizable. Client %u sent %s "
-            "to node %u and got %s. The last value acknowledged before it asked was %s. "
-            "No order of the requests on this key explains all replies.",
-            key->name, client->id, grader_quote(request), client->node, grader_quote(reply),
-            acknowledged ? acknowledged : "none");
+    if (verdict != VERDICT_NO) return;
+    bool is_latest = acknowledged && reply_matches(reply, mem_printf("VALUE %s", acknowledged));
+    grader_fail_on_key(FAILURE_BAD_HISTORY, key->name,
+                       "Clients saw a history of key %s that is not linearizable. Client %u sent "
+                       "%s to node %u and got %s. %s "
+                       "No order of the requests on this key explains all replies.",
+                       key->name, client->id, grader_quote(request), client->node,
+                       grader_quote(reply),
+                       is_latest ? "That contradicts an earlier read."
+                                 : mem_printf("The last value acknowledged before it asked was %s.",
+                                              acknowledged ? acknowledged : "none"));
 }
 
 static void write_key(struct client *client, struct key *key) {
