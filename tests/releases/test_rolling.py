@@ -2,7 +2,7 @@
 import os
 
 from cairntest.bank import LedgerBank
-from cairntest.check import equal, within
+from cairntest.check import equal, fails, within
 from cairntest.processes import TABLES, until
 from cairntest.serials import Serials
 from releases import (LAST_RELEASE, LOWEST, NOT_UPGRADED, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of,
@@ -93,6 +93,24 @@ def no_serial_key_is_given_twice_in_a_rolling_upgrade():
             serials.await_progress()
             replace(node, NEW)
         serials.await_progress()
+
+
+@with_binaries
+def nodes_of_both_releases_are_drained_and_removed_through_a_node_of_the_last_one():
+    """That release can neither drain its clients nor check a removal beforehand."""
+    with cluster_of(OLD) as cluster:
+        new = replace(cluster[2], NEW)
+        add_node(cluster, OLD).await_serving()
+        with cluster[3].connect() as session:
+            assert "warning" not in cairn(cluster, 0, "node", "drain", "3")
+            equal("1", session.query("SELECT 1").value)
+        cairn(cluster, 0, "node", "resume", "3")
+        cairn(cluster, 0, "node", "drain", "2")
+        fails("57P03", new.connect)
+        cairn(cluster, 0, "node", "resume", "2")
+        cairn(cluster, 0, "node", "remove", "4")
+        within(cairn(cluster, 1, "node", "remove", "2"), "only 2 would remain")
+        assert new.serves()
 
 
 @with_binaries

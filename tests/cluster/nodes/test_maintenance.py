@@ -9,6 +9,7 @@ from cairntest import pgwire
 from cairntest.check import equal, fails, slow, test, within
 from cairntest.processes import CAIRN, Cluster, run_program, spawn, until
 from cairntest.secure import run, secure_cluster
+from helpers.full_disk import ROWS, Ballast, disk_full, ledger_is_intact
 from helpers.nodes import cairn, page
 
 
@@ -47,6 +48,7 @@ def a_drain_waits_for_sessions_and_a_rejected_removal_leaves_them_alone():
             fails("57P03", node.connect, "cairn.direct=on")
             equal((0, "INSERT 0 1\n"), through_host_list(cluster, "INSERT INTO t VALUES (1)"))
             within(run(CAIRN, "sql", "--direct", f"--port={node.port}", "--nodes=1", "-c", "TABLE t"), "(1 row)")
+            equal(0, *run_program([CAIRN, "kv", "put", "etcd", "is served", f"--port={node.port}", "--nodes=1"]))
             equal("1", session.query("TABLE t").value)
             assert drain.poll() is None
         within(drain.communicate()[0], "can be stopped")
@@ -88,6 +90,23 @@ def a_removed_node_says_farewell_to_a_direct_session():
             equal("57P01", farewell(session))
         equal(1, gateway.await_end())
         within(gateway.log_tail(1), "was removed from the cluster")
+
+
+@slow
+def a_node_whose_disk_is_full_can_be_drained():
+    disk_full((200, None, None), drain_a_full_node, flags=["--engine=rocksdb"])
+
+
+def drain_a_full_node(cluster, disks):
+    with cluster[1].connect() as session:
+        ballast = Ballast(disks[0])
+        until("node 1 is full", lambda: ballast.top_up() or cluster.status()[1]["state"] == "disk full")
+        drain = begin_command(cluster, "node", "drain", "1", "--client-wait=1h")
+        within(drain.stdout.readline(), "1 SQL session")
+        equal(str(ROWS), session.query("SELECT count(*) FROM ledger").value)
+    within(drain.communicate()[0], "leads nothing")
+    cairn(cluster, "node", "resume", 1)
+    ledger_is_intact(cluster[1])
 
 
 @slow
