@@ -8,11 +8,15 @@ import signal
 import socket
 import struct
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from cairntest import check
-from cairntest.check import equal, fails, needs_linux, not_within, skip, test, within
+from cairntest.check import equal, fails, needs_linux, not_within, skip, slow, test, within
 from cairntest.etcd_tools import ENV, Http
-from cairntest.processes import CAIRN, CAIRND, Cluster, run_program, temporary_directory, until
+from cairntest.ports import is_listening
+from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, run_program, temporary_directory, until
+from helpers.clients import CLUSTER_TESTS
+from helpers.nodes import metric, page
 
 OWNER, STRANGER = 65534, 65533
 REFUSAL = "serves only the Unix user that runs it; to admit others, start it with --certs or --insecure"
@@ -30,18 +34,31 @@ def public_programs():
     return shutil.copy(CAIRND, directory), shutil.copy(CAIRN, directory)
 
 
-def as_user(uid):
-    return {"user": uid, "group": uid, "extra_groups": [], "cwd": "/", "env": {**ENV, "HOME": "/", "LC_ALL": "C"}}
+@functools.cache
+def sandbox():
+    """The variables that take sock_diag away from a node."""
+    if SLOW > 1:
+        skip("a sanitizer must be the first library")
+    library = os.path.join(os.path.dirname(public_programs()[0]), "sandbox.so")
+    equal(0, *run_program([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
+                           os.path.join(CLUSTER_TESTS, "sandbox.c"), "-ldl"]))
+    os.chmod(library, 0o755)
+    return {"LD_PRELOAD": library}
 
 
-def owned_cluster(*flags, host="127.0.0.1"):
+def as_user(uid, **variables):
+    return {"user": uid, "group": uid, "extra_groups": [], "cwd": "/",
+            "env": {**ENV, "HOME": "/", "LC_ALL": "C", **variables}}
+
+
+def owned_cluster(*flags, host="127.0.0.1", **variables):
     """One node that OWNER runs, with a table and a key."""
-    cluster = Cluster(nodes=1)
+    cairnd, cluster = public_programs()[0], Cluster(nodes=1)
     node = cluster[1]
     os.chown(cluster.directory, OWNER, OWNER)
-    node.command = lambda: [public_programs()[0], "--node-id=1", f"--port={node.port}", f"--data={node.data}",
+    node.command = lambda: [cairnd, "--node-id=1", f"--port={node.port}", f"--data={node.data}",
                             f"--host={host}", f"--found={host}:{node.port}", *flags]
-    node.start(**as_user(OWNER))
+    node.start(**as_user(OWNER, **variables))
     with until("the node serves", lambda: node.connect(host=host.strip("[]"))) as sql:
         sql.run(SECRET)
     equal(0, *run_program([CAIRN, "kv", "put", "patient", "confidential", f"--host={host}:{node.port}"]))
@@ -82,28 +99,52 @@ def another_unix_user_is_told_the_remedy_in_every_protocol():
     cluster.kill_all()
 
 
-@test
-def the_user_is_found_at_every_kind_of_loopback_address():
+def check_addresses(**variables):
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()
     except OSError:
         skip("this machine has no IPv6")
     for listens, dials in ("[::1]", "[::1]"), ("127.0.0.2", "127.0.0.2"), ("127.0.0.1", "[::ffff:127.0.0.1]"):
-        cluster = owned_cluster(host=listens)
+        cluster = owned_cluster(host=listens, **variables)
         check_only_the_owner_reads(readers(dials, cluster.port)[1:3])
         cluster.kill_all()
 
 
-@test
-def a_client_that_has_closed_its_socket_is_not_taken_for_root():
-    cluster = owned_cluster()
+def check_closed_socket(**variables):
+    cluster = owned_cluster(**variables)
     node, request = cluster[1], r"PUT /kv/patient HTTP/1.0\r\nContent-Length: 6\r\n\r\nforged"
     node.process.send_signal(signal.SIGSTOP)
     equal(0, *run_program(["bash", "-c", f"printf '{request}' >/dev/tcp/127.0.0.1/{node.port}"], **as_user(STRANGER)))
+    fin_wait_2 = f" 0100007F:{node.port:04X} 05 "  # in which the socket has lost its user
+    until("the close is acknowledged", lambda: fin_wait_2 in Path("/proc/net/tcp").read_text())
     node.process.send_signal(signal.SIGCONT)
-    web = Http(node.port)
-    equal(200, web.ask("PUT", "/kv/later", "1")[0])
-    equal((200, b"confidential"), web.ask("GET", "/kv/patient"))
+    equal((200, "confidential"), page(node, "/kv/patient"))
+    equal(1, metric(node, "cairn_rest_requests_total"))
+    cluster.kill_all()
+
+
+@test
+def the_user_is_found_at_every_kind_of_loopback_address():
+    check_addresses()
+
+
+@test
+def a_client_that_has_closed_its_socket_is_not_taken_for_root():
+    check_closed_socket()
+
+
+@slow
+def without_sock_diag_the_user_is_found_in_proc():
+    check_addresses(**sandbox())
+    check_closed_socket(**sandbox())
+
+
+@test
+def a_node_that_cannot_identify_users_refuses_them_and_says_why():
+    cluster = Cluster(nodes=1)
+    node = cluster[1].start(env={**os.environ, **sandbox(), "SANDBOX_HIDES_PROC": "1"})
+    until("the node listens", lambda: is_listening(node.port))
+    fails("28000", node.connect, "cannot identify Unix users on this system; start it with --certs or --insecure")
     cluster.kill_all()
 
 
