@@ -96,7 +96,7 @@ TEST("1", 0, dashboard_of_a_node_tells_of_a_crash_and_the_election) {
 
 TEST("1", 0, error_shows_the_place_that_it_names) {
     struct live *live = live_new(SEED);
-    assert_string_equal("ERROR:  relation \"nowhere\" does not exist\n"
+    assert_string_equal("ERROR:  42P01: relation \"nowhere\" does not exist\n"
                         "LINE 1: SELECT * FROM nowhere\n"
                         "                      ^\n",
                         answer(live, "sql 1 SELECT * FROM nowhere"));

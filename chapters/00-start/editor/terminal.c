@@ -159,8 +159,10 @@ static int read_key(EditLine *edit_line, wchar_t *key) {
         if (!read_bytes(1)) return -1;
     }
     editor.is_cancelled = unread->data[0] == editor.original_mode.c_cc[VINTR];
-    /* libedit would obey a pasted form feed, and the control characters from 0x80 on. */
-    if (len > unread->len || *key >= RAW_BYTE || (*key == '\f' && terminal_has_input()) ||
+    /* libedit would obey the control characters from 0x80 on, and a pasted form feed. Ctrl-L is
+     * the same byte, but no input follows it. */
+    if (len > unread->len || *key >= RAW_BYTE ||
+        (*key == '\f' && unread->len + waiting_bytes() > 1) ||
         (*key >= 0x80 && *key <= 0xff && !iswprint((wint_t)*key))) {
         *key = RAW_BYTE + unread->data[0];
         len = 1;
@@ -318,18 +320,39 @@ static void append_to_history_file(struct slice text) {
     (void)fclose(file);
 }
 
-void terminal_add_history(struct slice text) {
+/* libedit cannot recall what it cannot decode, so such bytes are entered as their keys. False if
+ * there were any. */
+static bool enter_in_history(struct slice text) {
     HistEvent event;
     struct buf entry = BUF_INIT;
-    buf_append_slice(&entry, text);
-    buf_append_byte(&entry, '\0');
-    /* libedit cannot recall what it cannot decode. */
-    if (text.len > 0 && mbstowcs(NULL, (const char *)entry.data, 0) != (size_t)-1) {
-        history(editor.history, &event, H_ENTER, entry.data);
-        if (editor.history_path != NULL) append_to_history_file(text);
+    bool is_decodable = true;
+    for (size_t at = 0, len; at < text.len; at += len) {
+        char bytes[MB_LEN_MAX];
+        wchar_t key;
+        len = mbrtowc(&key, (const char *)text.data + at, text.len - at, &(mbstate_t){0});
+        if (len == 0 || len > text.len - at || key >= RAW_BYTE) {
+            key = RAW_BYTE + text.data[at];
+            len = 1;
+            is_decodable = false;
+        }
+        size_t encoded = wcrtomb(bytes, key, &(mbstate_t){0});
+        if (encoded > sizeof(bytes)) /* no UTF-8 locale: an altered line must not be recalled */
+            text.len = 0;
+        else
+            buf_append(&entry, bytes, encoded);
     }
+    buf_append_byte(&entry, '\0');
+    if (text.len > 0) history(editor.history, &event, H_ENTER, entry.data);
     buf_deinit(&entry);
+    return is_decodable;
 }
+
+void terminal_add_history(struct slice text) {
+    if (enter_in_history(text) && text.len > 0 && editor.history_path != NULL)
+        append_to_history_file(text);
+}
+
+void terminal_add_secret_history(struct slice text) { (void)enter_in_history(text); }
 
 /* ---- output ---------------------------------------------------------------------------------- */
 

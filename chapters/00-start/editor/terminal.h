@@ -37,6 +37,8 @@ void terminal_discard_input(void);
  * file. `path` is borrowed. */
 void terminal_use_history_file(const char *path);
 void terminal_add_history(struct slice text);
+/* Adds an entry that can be recalled, but is not written to the file. */
+void terminal_add_secret_history(struct slice text);
 
 /* ---- output ---------------------------------------------------------------------------------- */
 

@@ -5,7 +5,8 @@
 #include "redirect.h"
 #include "retry.h"
 
-#define CALL_TIMEOUT_NS (30 * NS_PER_S)
+#define ATTEMPT_MIN_NS (5 * NS_PER_S) /* a healthy cluster may need that long */
+#define ATTEMPT_MAX_NS (30 * NS_PER_S)
 #define BACKOFF_MIN_NS (10 * NS_PER_MS)
 #define BACKOFF_MAX_NS (500 * NS_PER_MS)
 
@@ -42,7 +43,8 @@ static void on_reply(void *arg, enum status status, struct slice reply, const st
     if (call->waiter != NULL) co_wake(call->waiter);
 }
 
-static void send_call(struct backup_call *call) {
+/* `left_ns`: of the client's retry_ns. */
+static void send_call(struct backup_call *call, uint64_t left_ns) {
     struct backup_client *client = call->client;
     call->failovers = client->failovers;
     if (client->connection == NULL) {
@@ -55,7 +57,9 @@ static void send_call(struct backup_call *call) {
         }
         client->connection = rpc_client_new(client->rpc, host, port, NULL);
     }
-    struct request request = request_init(env_deadline_ns(client->rpc->env, CALL_TIMEOUT_NS));
+    uint64_t timeout_ns = left_ns < ATTEMPT_MAX_NS ? left_ns : ATTEMPT_MAX_NS;
+    if (timeout_ns < ATTEMPT_MIN_NS) timeout_ns = ATTEMPT_MIN_NS;
+    struct request request = request_init(env_deadline_ns(client->rpc->env, timeout_ns));
     call->pending = rpc_call(client->connection, call->method, buf_slice(&call->payload), &request,
                              on_reply, call);
 }
@@ -71,7 +75,7 @@ void backup_call_start(struct backup_client *client, uint32_t method,
     call->method = method;
     buf_clear(&call->payload);
     rpc_pack(&call->payload, &request->base);
-    send_call(call);
+    send_call(call, client->retry_ns);
 }
 
 static enum status await_attempt(struct backup_call *call, struct error *error) {
@@ -92,13 +96,13 @@ static bool is_transient(enum status status) {
 
 enum status backup_call_await(struct backup_call *call, struct error *error) {
     struct backup_client *client = call->client;
-    uint64_t deadline_ns = 0;
     if (client == NULL) return STATUS_OK;
     struct env *env = client->rpc->env;
+    uint64_t deadline_ns = env_deadline_ns(env, client->retry_ns);
     for (unsigned failures = 0;; failures++) {
         enum status status = await_attempt(call, error);
-        if (failures == 0) deadline_ns = env_deadline_ns(env, client->retry_ns);
-        if (!is_transient(status) || co_cancelled(co_self()) || env_now_ns(env) >= deadline_ns)
+        uint64_t now_ns = env_now_ns(env);
+        if (!is_transient(status) || co_cancelled(co_self()) || now_ns >= deadline_ns)
             return status;
         if (call->failovers == client->failovers && status != STATUS_CONFLICT &&
             status != STATUS_BUSY) {
@@ -106,7 +110,7 @@ enum status backup_call_await(struct backup_call *call, struct error *error) {
             client->failovers++;
         }
         TRY(co_sleep(env, backoff_ceiling_ns(BACKOFF_MIN_NS, BACKOFF_MAX_NS, failures)));
-        send_call(call);
+        send_call(call, deadline_ns - now_ns);
     }
 }
 
@@ -153,7 +157,7 @@ enum status backup_client_etcd(struct backup_client *client, enum etcd_op op,
     struct backup_call call = {.client = client, .method = METHOD_ETCD_CALL};
     buf_append_byte(&call.payload, (uint8_t)op);
     rpc_pack(&call.payload, request);
-    send_call(&call);
+    send_call(&call, client->retry_ns);
     enum status status = backup_call_await(&call, error);
     *response = arena_dup_slice(arena, buf_slice(&call.reply));
     backup_call_deinit(&call);

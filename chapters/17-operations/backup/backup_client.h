@@ -14,7 +14,7 @@ struct backup_client {
     struct rpc_context *rpc; /* with self.cluster_id set, so that no other cluster is reached */
     const char *const *addresses; /* host:port, the preferred node first */
     size_t address_count;
-    uint64_t retry_ns; /* how long a call is retried after its first failure */
+    uint64_t retry_ns; /* how long a call is awaited and retried; an attempt gets at least 5 s */
 
     struct rpc_client *connection;
     size_t failovers;

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <openssl/rand.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mem.h"
@@ -110,11 +111,15 @@ static bool is_host_name(const char *host) {
     return host[0] != '\0' && strlen(host) <= HOST_MAX;
 }
 
-static enum status add_hosts(X509 *certificate, const char *const *hosts, struct error *error) {
+static enum status check_hosts(const char *const *hosts, struct error *error) {
     for (const char *const *host = hosts; host != NULL && *host != NULL; host++)
         if (!is_address(*host) && !is_host_name(*host))
             return error_set(error, STATUS_INVALID, "\"%s\" is not a host name or an IP address",
                              *host);
+    return STATUS_OK;
+}
+
+static void add_hosts(X509 *certificate, const char *const *hosts) {
     struct buf names = BUF_INIT;
     for (const char *const *host = hosts; host != NULL && *host != NULL; host++)
         buf_printf(&names, "%s:%s,", is_address(*host) ? "IP" : "DNS", *host);
@@ -122,7 +127,6 @@ static enum status add_hosts(X509 *certificate, const char *const *hosts, struct
     buf_append_byte(&names, '\0');
     add_extension(certificate, NULL, NID_subject_alt_name, (const char *)names.data);
     buf_deinit(&names);
-    return STATUS_OK;
 }
 
 /* Each CA gets a distinct name, so that an error can tell which one signed a certificate. */
@@ -145,6 +149,18 @@ static enum status set_subject(X509 *certificate, const struct certificate_reque
                      "a user name has 1 to 63 bytes of UTF-8, and no slash or control character");
 }
 
+enum status certificate_check_request(const struct certificate_request *request,
+                                      struct error *error) {
+    if (request->lifetime_s > (int64_t)YEAR_S * 100)
+        return error_set(error, STATUS_INVALID, "a certificate is valid for at most 100 years");
+    X509 *scratch = X509_new();
+    openssl_require(scratch != NULL);
+    enum status status = set_subject(scratch, request, error);
+    if (status == STATUS_OK) status = check_hosts(request->hosts, error);
+    X509_free(scratch);
+    return status;
+}
+
 static enum status build(const struct certificate_request *request, const struct key_pair *ca,
                          const struct key_pair *pair, struct error *error) {
     X509 *certificate = pair->certificate, *issuer = ca->certificate;
@@ -152,8 +168,7 @@ static enum status build(const struct certificate_request *request, const struct
     int64_t lifetime_s = request->lifetime_s;
     int64_t default_days = is_ca ? CERTIFICATE_CA_DEFAULT_DAYS : CERTIFICATE_DEFAULT_DAYS;
     if (lifetime_s == 0) lifetime_s = default_days * 24 * HOUR_S;
-    if (lifetime_s > (int64_t)YEAR_S * 100)
-        return error_set(error, STATUS_INVALID, "a certificate is valid for at most 100 years");
+    TRY(certificate_check_request(request, error));
     TRY(set_subject(certificate, request, error));
     openssl_require(X509_set_version(certificate, X509_VERSION_3) &&
                     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
@@ -171,7 +186,7 @@ static enum status build(const struct certificate_request *request, const struct
         add_extension(certificate, issuer, NID_ext_key_usage,
                       is_node ? "serverAuth,clientAuth" : "clientAuth");
     }
-    if (is_node) TRY(add_hosts(certificate, request->hosts, error));
+    if (is_node) add_hosts(certificate, request->hosts);
     if (X509_sign(certificate, ca->key, EVP_sha256()) > 0) return STATUS_OK;
     return error_set(error, STATUS_INVALID, "cannot sign with ca.key: %s", openssl_reason());
 }
@@ -272,6 +287,8 @@ enum status certificate_describe(const char *path, struct certificate_summary *o
     memcpy(out->name, tls_common_name(X509_get_subject_name(certificate)).text, PEER_NAME_MAX);
     memcpy(out->issuer, tls_common_name(X509_get_issuer_name(certificate)).text, PEER_NAME_MAX);
     memcpy(out->expires, tls_format_time(X509_get0_notAfter(certificate)).text, PEER_NAME_MAX);
+    struct tm utc;
+    out->expires_s = ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &utc) ? timegm(&utc) : 0;
     out->hosts = BUF_INIT;
     list_hosts(certificate, &out->hosts);
     X509_free(certificate);

@@ -37,6 +37,9 @@ struct certificate_request {
     bool replace;             /* ignored for a CA, whose loss would orphan every certificate */
 };
 
+/* INVALID: a name or the lifetime is bad. It reads no file. */
+enum status certificate_check_request(const struct certificate_request *request,
+                                      struct error *error) MUST_CHECK;
 /* Writes a new key and its certificate. EXISTS: a file would be replaced. INVALID: a name is bad,
  * or there is no usable CA. IO: a file could not be written. */
 enum status certificate_create(const struct certificate_request *request,
@@ -44,7 +47,8 @@ enum status certificate_create(const struct certificate_request *request,
 
 struct certificate_summary {
     char name[PEER_NAME_MAX], issuer[PEER_NAME_MAX], expires[PEER_NAME_MAX];
-    struct buf hosts; /* separated by spaces; the caller frees it */
+    int64_t expires_s; /* since 1970; 0: not a valid date */
+    struct buf hosts;  /* separated by spaces; the caller frees it */
 };
 
 /* Describes the first certificate in the file. INVALID if there is none. */

@@ -2,7 +2,8 @@
  * nodes are in cli_cluster.h.
  *
  * A command returns the exit status: unless said otherwise, 0, or 1 after a line on stderr that
- * says why. It calls no other command. An option that is NULL or 0 was not given. */
+ * says why; 2 for a missing or malformed argument. It calls no other command. An option that is
+ * NULL or 0 was not given. */
 #ifndef CAIRN_CLI_H
 #define CAIRN_CLI_H
 

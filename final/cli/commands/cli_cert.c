@@ -10,6 +10,7 @@
 #include "cli_json.h"
 #include "cli_process.h"
 #include "cli_table.h"
+#include "cli_text.h"
 #include "mem.h"
 
 static const char *dir_of(const struct cli_cert_options *options) {
@@ -61,6 +62,8 @@ static int create(const struct cli_cert_options *options, enum certificate_kind 
     struct certificate_paths paths;
     struct certificate_summary old;
     struct error error;
+    if (certificate_check_request(&request, &error) != STATUS_OK)
+        return cli_usage_error("%s", error.message);
     if (!cli_make_dir(output)) return 1;
     (void)certificate_files(output, kind, request.user, &paths);
     char *old_hosts = describe(paths.certificate, &old);
@@ -114,10 +117,10 @@ static bool add_row(struct cli_table *table, json_t *rows, const char *dir, cons
     for (char *host = strtok_r((char *)summary.hosts.data, " ", &rest); host;
          host = strtok_r(NULL, " ", &rest))
         json_array_append_new(hosts, cli_json_text(host));
-    json_array_append_new(rows, json_pack("{so so so ss so}", "file", cli_json_text(file), "name",
-                                          cli_json_text(summary.name), "issuer",
-                                          cli_json_text(summary.issuer), "expires", summary.expires,
-                                          "hosts", hosts));
+    json_array_append_new(
+        rows, json_pack("{so so so so so}", "file", cli_json_text(file), "name",
+                        cli_json_text(summary.name), "issuer", cli_json_text(summary.issuer),
+                        "expires", cli_json_time(summary.expires_s * 1000000), "hosts", hosts));
     buf_deinit(&summary.hosts);
     return true;
 }

@@ -113,7 +113,7 @@ static int execute(struct cairn *client, kv_action *action, const struct kv_requ
 static int run(struct cli_connection *connection, const struct cli_kv_options *options,
                kv_action *action, struct cairn_bytes value) {
     const char *key = options->key;
-    if (key == NULL && action != scan_keys && action != watch_keys)
+    if ((key == NULL || *key == '\0') && action != scan_keys && action != watch_keys)
         return fail(2, "KEY is missing");
     struct kv_request request = {cairn_text(key != NULL ? key : ""), value, options->ttl_s,
                                  options->revision};

@@ -17,7 +17,7 @@ int cli_cluster_logs(const struct cli_logs_options *options) {
     unsigned long id = 0;
     if (selected != NULL && !cli_parse_number(selected, UINT_MAX, &id)) {
         fprintf(stderr, "cairn: \"%s\" is not a node ID\n", selected);
-        return 1;
+        return 2;
     }
 
     char lines[16], paths[CLI_NODES_MAX][CLI_PATH_BYTES];

@@ -242,13 +242,12 @@ static json_t *report_json(const Cairn__RangeReport *report, uint64_t leader,
     for (size_t i = 0; i < range->n_replicas; i++)
         json_array_append_new(nodes, cli_json_id(range->replicas[i]->node_id));
     range_names_print(names, rpc_slice(range->start), rpc_slice(range->end), &contents);
-    json_t *row =
-        json_pack("{sI so so so so so sI so}", "range", JSON_INT(range->id), "from",
-                  cli_json_key(rpc_slice(range->start)), "to", cli_json_key(rpc_slice(range->end)),
-                  "leader", cli_json_id(leader), "nodes", nodes, "size_bytes",
-                  report->size_is_guess ? json_null() : json_integer(JSON_INT(report->size_bytes)),
-                  "commands_per_s", JSON_INT(report->commands_per_s), "contents",
-                  cli_json_slice(buf_slice(&contents)));
+    json_t *row = json_pack(
+        "{sI so so so so so sI so}", "range", JSON_INT(range->id), "from",
+        cli_json_key(rpc_slice(range->start)), "to", cli_json_key(rpc_slice(range->end)), "leader",
+        cli_json_id(leader), "nodes", nodes, "size_bytes",
+        cli_json_count(!report->size_is_guess, report->size_bytes), "commands_per_s",
+        JSON_INT(report->commands_per_s), "contents", cli_json_slice(buf_slice(&contents)));
     buf_deinit(&contents);
     return row;
 }
@@ -356,7 +355,7 @@ static void print_new_range(struct slice reply, const char *key) {
 static int check_keys(const char *const *keys) {
     if (keys[0] == NULL) {
         fputs("cairn: range split needs a key\n", stderr);
-        return 1;
+        return 2;
     }
     for (size_t i = 0; keys[i] != NULL; i++) {
         struct buf key = BUF_INIT;
@@ -366,7 +365,7 @@ static int check_keys(const char *const *keys) {
         if (status == STATUS_OK) continue;
         if (i > 0) fprintf(stderr, "cairn: unexpected argument \"%s\"\n", keys[i]);
         fprintf(stderr, "cairn: %s\n", error.message);
-        return i > 0 ? 2 : 1;
+        return 2;
     }
     return 0;
 }
@@ -401,7 +400,7 @@ int cli_range_merge(struct cli_connection *connection, const struct cli_range_op
         !cli_parse_number(options->arguments[1], ULONG_MAX, &right)) {
         fputs("cairn: range merge takes two numbers: a range and the one that follows it\n",
               stderr);
-        return 1;
+        return 2;
     }
     if (right == CAIRN_TABLES_RANGE) { /* the first range is placed by rules of its own */
         fprintf(stderr,
@@ -430,7 +429,7 @@ int cli_range_transfer(struct cli_connection *connection, const struct cli_range
     if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &node)) {
         fputs("cairn: range transfer takes two numbers: a range and a node\n", stderr);
-        return 1;
+        return 2;
     }
     Cairn__RangeTransfer message = CAIRN__RANGE_TRANSFER__INIT;
     message.range = range;
@@ -454,7 +453,7 @@ int cli_range_move(struct cli_connection *connection, const struct cli_range_opt
         !cli_parse_number(options->arguments[2], ULONG_MAX, &to)) {
         fputs("cairn: range move takes three numbers: a range, its old node and its new one\n",
               stderr);
-        return 1;
+        return 2;
     }
     Cairn__RangeMove message = CAIRN__RANGE_MOVE__INIT;
     message.range = range;

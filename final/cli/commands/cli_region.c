@@ -8,6 +8,7 @@
 #include "cli_json.h"
 #include "cli_membership.h"
 #include "cli_table.h"
+#include "cli_text.h"
 #include "level_service.h"
 #include "mem.h"
 
@@ -48,9 +49,6 @@ static struct region summarize_region(const Cairn__NodeSummaries *all, const cha
 static enum status find_region(struct cli_connection *connection, const char *name,
                                struct region *out) {
     const Cairn__NodeSummaries *all = NULL;
-    if (name == NULL || !locality_name_is_valid(name))
-        return error_set(&connection->error, STATUS_INVALID,
-                         "expected the name of a region: see cairn region list");
     TRY(cli_fetch_members(connection, &all));
     *out = summarize_region(all, name);
     if (out->count > 0) return STATUS_OK;
@@ -86,12 +84,14 @@ static void add_region(struct cli_table *table, const char *name, const struct r
 
 static json_t *region_json(const char *name, const struct region *region, const char *home,
                            bool replicas_are_down) {
-    return json_pack("{so sb ss sI sI sI sI sb ss}", "region", cli_json_text(name), "home",
+    const char *need = region_need(region, replicas_are_down);
+    return json_pack("{so sb ss sI sI sI sI sb so}", "region", cli_json_text(name), "home",
                      name[0] != '\0' && strcmp(name, home) == 0, "state", region_state(region),
-                     "nodes_up", JSON_INT(region->up), "nodes", JSON_INT(region->count), "replicas",
-                     JSON_INT(region->replicas), "leads", JSON_INT(region->leaders), "leads_oracle",
-                     region->leads_clock, "needed_for_quorum",
-                     region_need(region, replicas_are_down));
+                     "nodes_up", JSON_INT(region->up), "node_count", JSON_INT(region->count),
+                     "replicas", JSON_INT(region->replicas), "leads", JSON_INT(region->leaders),
+                     "leads_oracle", region->leads_clock, "needed_for_quorum",
+                     strcmp(need, "possibly") == 0 ? json_null()
+                                                   : json_boolean(region->needed_by > 0));
 }
 
 static enum status fetch_settings(struct cli_connection *connection,
@@ -182,6 +182,8 @@ static enum status set_region_state(struct cli_connection *connection,
 static int change_region(struct cli_connection *connection,
                          const struct cli_region_options *options, enum node_standing state,
                          const char *outcome) {
+    if (options->region == NULL || !locality_name_is_valid(options->region))
+        return cli_usage_error("expected the name of a region: see cairn region list");
     enum status status = set_region_state(connection, options, state);
     if (status == STATUS_OK) printf("region %s %s\n", options->region, outcome);
     return cli_report(connection, status);
@@ -203,19 +205,17 @@ int cli_region_resume(struct cli_connection *connection, const struct cli_region
 
 /* ---- set ------------------------------------------------------------------------------------ */
 
-static enum status check_and_send_setting(struct cli_connection *connection, const char *name,
-                                          const char *value) {
+int cli_cluster_set(struct cli_connection *connection, const struct cli_setting_options *options) {
+    const char *name = options->name, *value = options->value;
     struct cluster_settings settings = cluster_settings_default();
     struct region region;
     if (value == NULL)
-        return error_set(&connection->error, STATUS_INVALID,
-                         "cluster set takes a name and a value: see cairn cluster set --help");
-    TRY(cluster_settings_set(&settings, name, value, &connection->error));
-    if (settings.home_region[0] != '\0') TRY(find_region(connection, value, &region));
-    return cli_change_setting(connection, name, value);
-}
-
-int cli_cluster_set(struct cli_connection *connection, const struct cli_setting_options *options) {
-    return cli_report(connection,
-                      check_and_send_setting(connection, options->name, options->value));
+        return cli_usage_error(
+            "cluster set takes a name and a value: see cairn cluster set --help");
+    if (cluster_settings_set(&settings, name, value, &connection->error) != STATUS_OK)
+        return cli_usage_error("%s", connection->error.message);
+    enum status status =
+        settings.home_region[0] != '\0' ? find_region(connection, value, &region) : STATUS_OK;
+    if (status == STATUS_OK) status = cli_change_setting(connection, name, value);
+    return cli_report(connection, status);
 }

@@ -72,7 +72,7 @@ int cli_snapshot_restore(struct cli_connection *connection,
     const char *path = options->file;
     if (path == NULL) {
         fputs("cairn: snapshot restore needs a FILE\n", stderr);
-        return 1;
+        return 2;
     }
     struct restore restore = {.connection = connection, .wait_s = options->wait_s};
     struct slice file = SLICE_EMPTY;

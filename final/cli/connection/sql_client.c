@@ -116,10 +116,12 @@ static void on_error_or_notice(struct sql_client *client, const struct pg_answer
     if (is_error) {
         struct slice text = pg_answer_field(answer->body, 'M');
         struct slice hint = pg_answer_field(answer->body, 'H');
+        struct slice code = pg_answer_field(answer->body, 'C');
         client->failed = true;
         client->copy_in = COPY_IN_NONE;
-        error_set(&client->broken, STATUS_CLOSED, "%.*s%s%.*s", (int)text.len,
-                  (const char *)text.data, hint.len > 0 ? "\nHINT:  " : "", (int)hint.len,
+        error_set(&client->broken, STATUS_CLOSED, "%.*s (SQLSTATE %.*s)%s%.*s", (int)text.len,
+                  (const char *)text.data, (int)code.len, (const char *)code.data,
+                  hint.len > 0 ? "\nHINT:  " : "", (int)hint.len,
                   hint.len > 0 ? (const char *)hint.data : "");
     }
     if (client->handler != NULL && client->handler->message != NULL) {

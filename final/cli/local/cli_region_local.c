@@ -1,6 +1,7 @@
 /* cli_region_local.c - see the header. */
 #include "cli_region_local.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 
 enum { LIST_BYTES_MAX = CLI_NODES_MAX * LOCALITY_NAME_MAX };
 
-static bool parse_names(const char *list, struct cli_regions *regions) {
+bool cli_regions_parse(const char *list, struct cli_regions *regions) {
     do {
         size_t len = strcspn(list, ",");
         if (regions->count == CLI_NODES_MAX || len >= LOCALITY_NAME_MAX) return false;
@@ -40,7 +41,7 @@ bool cli_regions_load(const struct cli_dir *dir, struct cli_regions *out) {
     if (!has_line) return false;
     line[strcspn(line, "\n")] = '\0';
     out->round_trip_ms = (unsigned)strtoul(line, &list, 10);
-    return *list == ' ' && parse_names(list + 1, out);
+    return *list == ' ' && cli_regions_parse(list + 1, out);
 }
 
 static bool write_in_dir(const struct cli_dir *dir, const char *name, const struct buf *text) {
@@ -75,10 +76,9 @@ static bool refuse(const char *reason) {
 bool cli_regions_prepare(const struct cli_dir *dir, const char *list, unsigned round_trip_ms,
                          bool is_new) {
     struct cli_regions given = {.round_trip_ms = round_trip_ms}, stored;
-    if (list == NULL) return round_trip_ms == 0 || refuse("--round-trip needs --regions");
-    if (!parse_names(list, &given))
-        return refuse("--regions takes up to 15 different names of letters, digits, '.', '-' or "
-                      "'_', such as eu,us,asia");
+    if (list == NULL) return true;
+    bool is_valid = cli_regions_parse(list, &given);
+    assert(is_valid);
     if (given.count > dir->nodes) return refuse("there are more regions than nodes: raise --nodes");
     if (is_new) {
         if (given.round_trip_ms == 0) given.round_trip_ms = CLI_DEFAULT_ROUND_TRIP_MS;

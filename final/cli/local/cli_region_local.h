@@ -15,8 +15,10 @@ struct cli_regions {
     unsigned count, round_trip_ms;
 };
 
-/* Checks --regions and --round-trip, which are NULL and 0 if not given, and records them if DIR has
- * no cluster yet. False after a line on stderr. */
+/* Adds the names of --regions to `regions`, which has none. False if the list is malformed. */
+bool cli_regions_parse(const char *list, struct cli_regions *regions);
+/* Compares a well-formed --regions and --round-trip, which are NULL and 0 if not given, with DIR,
+ * or records them if it has no cluster yet. False after a line on stderr. */
 bool cli_regions_prepare(const struct cli_dir *dir, const char *list, unsigned round_trip_ms,
                          bool is_new);
 /* Reads DIR/regions. Returns false if the cluster has no simulated regions. */

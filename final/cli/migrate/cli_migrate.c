@@ -11,6 +11,7 @@
 
 #include "cli.h"
 #include "cli_cluster.h"
+#include "cli_text.h"
 #include "env_uv.h"
 #include "migrate.h"
 
@@ -38,10 +39,6 @@ static enum status resolve_path(const char *path, char *out, struct error *error
 static enum status check_arguments(struct migration *migration, struct error *error) {
     const char *const *arguments = migration->options->arguments;
     struct arena *arena = migration->source.arena;
-    if (!arguments[2])
-        return error_set(error, STATUS_INVALID,
-                         "migrate takes OLD NEW CAIRND, where CAIRND is the binary of release "
-                         "0.1; \"make migrate FROM=OLD DIR=NEW\" builds it for you");
     TRY(resolve_path(arguments[0], migration->old_dir, error));
     TRY(resolve_path(dirname(arena_strdup(arena, arguments[1])), migration->new_parent, error));
     const char *new_dir = migration->new_dir = arena_printf(
@@ -127,6 +124,10 @@ int cli_migrate(const struct cli_scratch_options *options) {
     struct arena arena;
     struct error error;
     struct log log;
+    if (options->arguments[2] == NULL)
+        return cli_usage_error(
+            "migrate takes OLD NEW CAIRND, where CAIRND is the binary of release "
+            "0.1; \"make migrate FROM=OLD DIR=NEW\" builds it for you");
     log_init_stderr(&log, LOG_WARN);
     arena_init(&arena, 0);
     struct migration migration = {

@@ -117,7 +117,14 @@ static void append_field(struct buf *out, struct slice body, char field, struct 
 static void on_message(void *arg, bool is_error, struct slice body) {
     struct cli_answer *answer = arg;
     unsigned position = to_number(pg_answer_field(body, 'P'));
-    append_field(&answer->text, body, 'M', pg_answer_field(body, 'S'));
+    buf_append_slice(&answer->text, pg_answer_field(body, 'S'));
+    buf_append_string(&answer->text, ":  ");
+    if (is_error) { /* as psql shows it with VERBOSITY verbose */
+        buf_append_slice(&answer->text, pg_answer_field(body, 'C'));
+        buf_append_string(&answer->text, ": ");
+    }
+    buf_append_slice(&answer->text, pg_answer_field(body, 'M'));
+    buf_append_byte(&answer->text, '\n');
     if (is_error && position > 0) append_position(&answer->text, answer->sql, position);
     append_field(&answer->text, body, 'D', SLICE_LITERAL("DETAIL"));
     append_field(&answer->text, body, 'H', SLICE_LITERAL("HINT"));

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "calendar.h"
 #include "cli_key.h"
 
 json_t *cli_json_slice(struct slice text) {
@@ -28,7 +29,26 @@ json_t *cli_json_key(struct slice key) {
     return value;
 }
 
-json_t *cli_json_id(uint64_t id) { return id != 0 ? json_integer(JSON_INT(id)) : json_null(); }
+json_t *cli_json_id(uint64_t id) { return cli_json_count(id != 0, id); }
+
+json_t *cli_json_count(bool is_known, uint64_t count) {
+    return is_known ? json_integer(JSON_INT(count)) : json_null();
+}
+
+json_t *cli_json_state(const char *name) {
+    char word[32];
+    (void)snprintf(word, sizeof(word), "%s", name);
+    for (char *blank; (blank = strchr(word, ' ')) != NULL;)
+        *blank = '_';
+    return json_string(word);
+}
+
+json_t *cli_json_time(int64_t unix_us) {
+    if (unix_us == 0) return json_null();
+    struct civil_time time = calendar_split(unix_us + CALENDAR_UNIX_EPOCH * US_PER_DAY);
+    return json_sprintf("%04d-%02d-%02dT%02d:%02d:%02d.%06dZ", time.year, time.month, time.day,
+                        time.hour, time.minute, time.second, time.microsecond);
+}
 
 void cli_json_print(json_t *object) {
     assert(object != NULL);

@@ -1,4 +1,5 @@
-/* cli_json.h - the output of --json: one object on one line, built with Jansson. */
+/* cli_json.h - the output of --json: one object on one line, built with Jansson.
+ * final/docs/commands.md lists the fields. */
 #ifndef CAIRN_CLI_JSON_H
 #define CAIRN_CLI_JSON_H
 
@@ -16,6 +17,12 @@ json_t *cli_json_text(const char *text);
 json_t *cli_json_key(struct slice key);
 /* Returns the ID as a JSON number, or JSON null if it is 0. */
 json_t *cli_json_id(uint64_t id);
+/* A count that is not known is null. */
+json_t *cli_json_count(bool is_known, uint64_t count);
+/* The name of a state as one word: "disk full" becomes "disk_full". */
+json_t *cli_json_state(const char *name);
+/* RFC 3339, in UTC and with microseconds. A time of 0 is not known, and so is null. */
+json_t *cli_json_time(int64_t unix_us);
 /* Writes the object to standard output, and frees it. */
 void cli_json_print(json_t *object);
 /* Writes the object if `json` is set, and otherwise the table. Frees both. */

@@ -94,6 +94,25 @@ def a_refusal_names_what_to_use_instead():
 
 
 @test
+def a_missing_or_malformed_argument_gives_the_exit_status_2():
+    directory, port = temporary_directory(), free_ports(3)
+    with open(f"{directory}/cluster", "w", encoding="utf-8") as record:  # a stopped cluster
+        record.write(f"nodes=3 port={port} founders=3 founded=1\n\n")
+    lines = ["cluster logs x", "cluster set", "cluster set clock_bound", "cluster set clock_bound soon",
+             "cluster set color red", "cluster start --cache=plenty", "cluster start --regions=a,a", "status --dir=",
+             "cluster start --round-trip=5", "cluster restart --engine=paper", "feed", "feed 1+1", "kv get",
+             "kv get ''", "kv put a", "node drain", "node remove x", "node resume 0", "region evacuate",
+             "region resume a,b", "range split", "range split /x/'", "range merge 1", "range transfer 1 x",
+             "range move 1 2", "backup", "backup list", "restore", "restore --from=b --at=soon", "snapshot restore",
+             "migrate a b", "recover", "cert client", "cert client a/b", "cert node a,b", "cert ca --ttl=99999d"]
+    for line in lines:
+        words = [word.replace("''", "") for word in line.split()]
+        code, text = run_program([CAIRN, "--dir=.", *words], cwd=directory)
+        equal(2, code, f"{line}: {text}")
+    equal(["cluster"], os.listdir(directory))
+
+
+@test
 def cluster_stop_refuses_the_address_of_another_cluster():
     cluster = Cluster(nodes=1)
     command = [CAIRN, f"--dir={cluster.directory}", "cluster"]

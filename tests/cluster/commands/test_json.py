@@ -1,16 +1,43 @@
 """The commands that print a table print the same facts as one JSON object, with the same exit status."""
 import json
 import os
+import re
 import subprocess
 
 from cairntest.check import equal, test, within
 from cairntest.local_cluster import LocalCluster
-from cairntest.processes import CAIRN
+from cairntest.processes import CAIRN, ROOT, run_program
+
+TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
+FIELD_TYPES = {}  # of all commands so far
+
+
+def fields(value):
+    for item in value if isinstance(value, list) else []:
+        yield from fields(item)
+    for name, item in value.items() if isinstance(value, dict) else []:
+        yield name, item
+        yield from fields(item)
+
+
+def check_form(words, answer):
+    """The manual lists every field, and a name has one form in all commands."""
+    with open(f"{ROOT}/final/docs/commands.md", encoding="utf-8") as manual:
+        rows = dict(re.findall(r"^\| `([a-z ]+)` \| (.*)", manual.read().partition("## JSON output")[2], re.M))
+    listed = rows.get(" ".join(words[:2])) or rows[words[0]]
+    listed += rows["status"] if "those of `status`" in listed else ""
+    for name, value in fields(answer):
+        assert re.search(rf"`{name}(\[\])?`", listed), f"the manual lacks {name} of {words}"
+        if value is not None:
+            equal(FIELD_TYPES.setdefault(name, type(value)), type(value), f"{name} of {words}")
+        if name in ("as_of", "expires", "last_write") and value is not None:
+            assert re.fullmatch(TIME, value), value
 
 
 def output(cluster, *words, status=0):
     done = subprocess.run([CAIRN, *words, "--json"], cwd=cluster.directory, capture_output=True, timeout=60)
     equal(status, done.returncode, f"{words}: {done.stderr}")
+    check_form(words, json.loads(done.stdout))
     return json.loads(done.stdout)
 
 
@@ -30,20 +57,26 @@ def tables_are_available_as_json():
     equal((True, 0), (status["has_quorum"], status["may_fail"]))
     equal([(1, "up", False), (2, "up", True)], columns(status["nodes"], "node", "state", "gateway"))
     equal({(1, 1, 1)}, set(columns(status["ranges"], "leader", "replicas_up", "replicas")))
-    equal((1, address, True, "active"),
-          columns(output(cluster, "node", "list", here)["nodes"], "node", "address", "up", "standing")[0])
-    equal([("eu", True, 2)], columns(output(cluster, "region", "list", here)["regions"], "region", "home", "nodes"))
-    last = output(cluster, "range", "list", here)["ranges"][-1]
+    members, release = output(cluster, "node", "list", here), run_program([CAIRN, "version"])[1].split()[1]
+    equal((1, address, "up", "active", release),
+          columns(members["nodes"], "node", "address", "state", "standing", "release")[0])
+    within(cluster.cairn("node", "list"), f"| {release}")
+    equal([("eu", True, 2, True)], columns(output(cluster, "region", "list", here)["regions"],
+                                           "region", "home", "node_count", "needed_for_quorum"))
+    *_, last = ranges = output(cluster, "range", "list", here)["ranges"]
+    equal((len(ranges), len(ranges), 1), (len(status["ranges"]), members["range_count"], status["oracle"]["leader"]))
     equal([("/101/1/5", None, 1, [1])], columns([last], "from", "to", "leader", "nodes"))
     within(cluster.cairn("range", "list"), last["contents"], "é")
     equal([(1000, "eu")], columns([output(cluster, "cluster", "settings", here)], "election_timeout_ms", "home_region"))
     cluster.cairn("backup", f"--to={cluster.directory}/backups")
     listed = output(cluster, "backup", "list", "backups")
     equal([("full", listed["restorable"][0]["to"])], columns(listed["backups"], "kind", "as_of"))
+    within(cluster.cairn("restore", f"--from={cluster.directory}/backups", f"--at={listed['backups'][0]['as_of']}",
+                         status=1), "not empty")
 
     cluster.kill(2)
     levels = output(cluster, "cluster", "level", here, status=1)["nodes"]
-    equal([(True, levels[0]["supported"]), (False, None)], columns(levels, "up", "active"))
+    equal([("up", levels[0]["supported"]), ("down", None)], columns(levels, "state", "active"))
     status = output(cluster, "cluster", "status", here, status=1)
     equal([("running", cluster.pid(1)), ("stopped", None)], columns(status["processes"], "state", "pid"))
     equal([("up",), ("down",)], columns(status["nodes"], "state"))

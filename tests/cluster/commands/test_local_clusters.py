@@ -171,17 +171,17 @@ def a_refused_command_leaves_the_cluster_as_it_was():
 
     before = state()
     for command in "add", "restart":
-        within(cluster.cairn("cluster", command, "--cache=plenty", status=1), '"plenty" is not a value for --cache')
-    for flag, reason in (("--transport=quic", "secure mode"), ("--max-feature-level=6", "is not a value"),
-                         ("--otlp-endpoint=nowhere", "http://")):
-        within(cluster.cairn("cluster", "restart", flag, status=1), reason)
-    within(cluster.cairn("cluster", "add", "--engine=rocks", status=1), '"rocks" is not a value for --engine')
+        within(cluster.cairn("cluster", command, "--cache=plenty", status=2), '"plenty" is not a value for --cache')
+    for flag, status, reason in (("--transport=quic", 1, "secure mode"), ("--max-feature-level=6", 2, "is not a value"),
+                                 ("--otlp-endpoint=nowhere", 2, "http://")):
+        within(cluster.cairn("cluster", "restart", flag, status=status), reason)
+    within(cluster.cairn("cluster", "add", "--engine=rocks", status=2), '"rocks" is not a value for --engine')
     within(cluster.cairn("cluster", "add", status=1, preexec_fn=forbid_writes), "cannot write")
     equal(before, state())
     cluster.stop()
     before = state()
     cluster.cairn("cluster", "start", "--secure", "--nodes=2", status=1)
-    cluster.cairn("cluster", "start", "--secure", "--cache=plenty", status=1)
+    cluster.cairn("cluster", "start", "--secure", "--cache=plenty", status=2)
     cluster.cairn("cluster", "start", f"--certs={temporary_directory()}", status=2)
     equal(before, state())
 
@@ -234,7 +234,7 @@ def the_cairnd_beside_cairn_decides_whether_quic_is_built_in():
 def a_start_that_fails_does_not_make_the_cluster_secure():
     cluster = LocalCluster(nodes=2)
     for flag in "--engine=rocks", "--otlp-endpoint=nowhere":
-        cluster.cairn("cluster", "start", "--secure", f"--port={cluster.port}", flag, status=1)
+        cluster.cairn("cluster", "start", "--secure", f"--port={cluster.port}", flag, status=2)
         equal([], os.listdir(cluster.directory))
     cluster.start().stop()
     # Node 2 fails later than node 1.

@@ -41,7 +41,7 @@ def line_ends_and_a_byte_order_mark_do_not_change_a_script():
     for start in (b"", BOM):
         for end in (b"\n", b"\r\n", b"\r"):
             new_table()
-            equal((1, b"INSERT 0 1\nCOPY 1\n1\tx;\\n'\n2\ttwo\n", "line 5: ERROR:  division by zero\n"),
+            equal((1, b"INSERT 0 1\nCOPY 1\n1\tx;\\n'\n2\ttwo\n", "line 5: ERROR:  22012: division by zero\n"),
                   sql(script=start + script.replace(b"\n", end)), repr((start, end)))
 
 
@@ -105,7 +105,7 @@ def a_script_stops_when_its_connection_is_lost_between_transactions():
 def several_commands_share_a_session_and_go_on_after_an_error():
     new_table()
     commands = ["BEGIN", "COPY t FROM STDIN", "COMMIT", "SELECT 1 / 0", "COPY t FROM STDIN CSV", "COPY t TO STDOUT"]
-    equal((1, b"BEGIN\nCOPY 1\nCOMMIT\nCOPY 1\n1\tone\n2\ttwo\n", "ERROR:  division by zero\n"),
+    equal((1, b"BEGIN\nCOPY 1\nCOMMIT\nCOPY 1\n1\tone\n2\ttwo\n", "ERROR:  22012: division by zero\n"),
           sql(*(word for command in commands for word in ("-c", command)), script=b"1\tone\n\\.\n2,two\n"))
 
 

@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cairntest.check import equal, needs_linux, not_within, skip, test, within
+from cairntest.check import equal, needs_linux, not_within, skip, slow, test, within
 from cairntest.etcd_tools import etcdctl
 from cairntest.local_cluster import LocalCluster
 from cairntest.ports import free_ports
@@ -170,10 +170,25 @@ def commands_pass_over_a_stopped_node_and_the_cluster_that_took_its_port():
     cluster.cairn("backup", f"--to={elsewhere}/backup")
     cluster.cairn("check", "--wait=1", status=3)
     within(cluster.cairn("status"), "2 of 3 nodes up")
-    within(cluster.cairn("cluster", "upgrade", status=1), "is not running")
+    within(cluster.cairn("cluster", "upgrade", status=1), "nothing was changed", "is not running")
+    within(cluster.cairn("cluster", "level", status=1), f"127.0.0.1:{cluster.port + 1} ", "not every node answers")
     equal(before, state(stranger))
     for each in cluster, stranger:
         each.stop()
+
+
+@slow
+def backups_and_feeds_give_up_after_their_wait_without_a_majority():
+    cluster = filled(LocalCluster(nodes=2).start())
+    cluster.kill(2)
+
+    def run(words):
+        return run_program([CAIRN, *words, "--wait=1", f"--dir={cluster.directory}"], 25)
+
+    with ThreadPoolExecutor() as pool:
+        backup, feed = pool.map(run, [["backup", f"--to={temporary_directory()}/backup"], ["feed", "kept"]])
+    equal((1, 1), (backup[0], feed[0]), backup[1] + feed[1])
+    cluster.stop()
 
 
 @test

@@ -138,7 +138,8 @@ def bad_backups_are_refused_before_anything_is_written_and_format_1_still_restor
                            f"{name}: {'damaged' if damaged else 'missing'}")
         for time, message in (("soon", "expected a time"), ("", "expected a time"), ("2001-01-01", "covers"),
                               ("-100 years", "covers"), ("infinity", "expected a time")):
-            within(cairn(target, "restore", f"--from={SAMPLE}", f"--at={time}", status=1), message)
+            within(cairn(target, "restore", f"--from={SAMPLE}", f"--at={time}", status=1 if message == "covers" else 2),
+                   message)
         for words in (("restore",), ("backup",), ("backup", "list"), ("backup", f"--to={backups}", "--at=-1s"),
                       ("restore", "--from=~no-such-user/backups")):
             cairn(target, *words, status=2)

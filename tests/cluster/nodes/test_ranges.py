@@ -33,7 +33,7 @@ def people_cut_a_range_where_they_like():
                 equal([("left",), ("right",)], connection.query("SELECT v FROM t ORDER BY id").rows)
         for wrong in ("500", "/x", f"/{FIRST_TABLE}/1/'open", "", f"/{FIRST_TABLE}/1/{2**63}", f"/{2**64}"):
             code, text = cluster.cairn("range", "split", wrong)
-            equal(1, code, text)
+            equal(2, code, text)
             within(text, "cairn: ")
         for words in (["range"], ["range", "foo"]):
             within(cluster.cairn(*words)[1], "range takes one of: list split transfer")

@@ -36,10 +36,10 @@ def value_or_none(connection, sql):
 @test
 def settings_and_leader_regions_are_validated_and_stored():
     with Cluster(nodes=1, flags=["--locality=region=eu"]) as cluster, cluster[1].connect() as connection:
-        within(cairn(cluster, "cluster", "set", "election_timeout", "10ms", status=1), "from 250ms to 5s")
+        within(cairn(cluster, "cluster", "set", "election_timeout", "10ms", status=2), "from 250ms to 5s")
         within(cairn(cluster, "cluster", "set", "home_region", "mars", status=1), "no node is in region mars")
-        within(cairn(cluster, "cluster", "set", status=1), "a name and a value")
-        within(cairn(cluster, "region", "evacuate", status=1), "name of a region")
+        within(cairn(cluster, "cluster", "set", status=2), "a name and a value")
+        within(cairn(cluster, "region", "evacuate", status=2), "name of a region")
         within(cairn(cluster, "region", "evacuate", "eu", status=1), "cannot evacuate eu")
         cairn(cluster, "cluster", "set", "election_timeout", "1s")
         within(cairn(cluster, "cluster", "settings"), "election_timeout  1000ms")
@@ -56,7 +56,7 @@ def settings_and_leader_regions_are_validated_and_stored():
 def malformed_regions_and_network_rules_are_refused():
     cluster = Cluster()
     for names in ("", "eu,", "eu,eu", "e u", "x" * 64):
-        within(cairn(cluster, "cluster", "start", f"--regions={names}", status=1), "--regions takes")
+        within(cairn(cluster, "cluster", "start", f"--regions={names}", status=2), "--regions takes")
     path, dice = Path(cluster.directory, "rules"), random.Random(1)
     for bad in ("", "-1", "65536", "1x", "9" * 30, "1 1"):
         words = ["1", "2", "150"]

@@ -87,10 +87,10 @@ def cairn_cert_protects_keys_and_refuses_bad_names():
     equal((before.st_uid, before.st_gid, before.st_mode), (after.st_uid, after.st_gid, after.st_mode))
     within(cert("ca", "--force", status=1), "already exists")
     within(cert("node", status=1), "--force")
-    within(cert("node", "a,DNS:b", "--force", status=1), "not a host name")
-    within(cert("client", "node", status=1), "reserved")
+    within(cert("node", "a,DNS:b", "--force", status=2), "not a host name")
+    within(cert("client", "node", status=2), "reserved")
     for name in ("", "../x", "x" * 64, "a\nb"):
-        within(cert("client", name, status=1), "1 to 63 bytes")
+        within(cert("client", name, status=2), "1 to 63 bytes")
 
 
 def reload(cluster, outcome="certificates reloaded"):
