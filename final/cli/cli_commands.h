@@ -44,6 +44,7 @@ struct cli_command {
     const char *instead; /* what to use instead of a refused flag; or NULL */
     bool starts_nodes;   /* the command passes flags on to the nodes that it starts */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */
+    const char *json_fields;              /* lines that list what --json prints; or NULL */
     struct cli_handler run;
     const char *example; /* what follows its name in a typical use */
     const char *group;   /* a heading in the list of commands, on the first row of a group */

@@ -1,5 +1,5 @@
 /* cli_json.h - the output of --json: one object on one line, built with Jansson.
- * final/docs/commands.md lists the fields. */
+ * The table in cli_commands.c lists the fields. */
 #ifndef CAIRN_CLI_JSON_H
 #define CAIRN_CLI_JSON_H
 

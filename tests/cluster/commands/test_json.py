@@ -6,7 +6,7 @@ import subprocess
 
 from cairntest.check import equal, test, within
 from cairntest.local_cluster import LocalCluster
-from cairntest.processes import CAIRN, ROOT, run_program
+from cairntest.processes import CAIRN, run_program
 
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
 FIELD_TYPES = {}  # of all commands so far
@@ -21,13 +21,11 @@ def fields(value):
 
 
 def check_form(words, answer):
-    """The manual lists every field, and a name has one form in all commands."""
-    with open(f"{ROOT}/final/docs/commands.md", encoding="utf-8") as manual:
-        rows = dict(re.findall(r"^\| `([a-z ]+)` \| (.*)", manual.read().partition("## JSON output")[2], re.M))
-    listed = rows.get(" ".join(words[:2])) or rows[words[0]]
-    listed += rows["status"] if "those of `status`" in listed else ""
+    """The help lists every field, and a name has one form in all commands."""
+    commands = [words[:2], ["status"]] if words[:2] == ("cluster", "status") else [words[:2]]
+    listed = "".join(run_program([CAIRN, *each, "--help"])[1].partition("Fields of --json")[2] for each in commands)
     for name, value in fields(answer):
-        assert re.search(rf"`{name}(\[\])?`", listed), f"the manual lacks {name} of {words}"
+        assert re.search(rf"\b{name}\b", listed), f"the help lacks {name} of {words}"
         if value is not None:
             equal(FIELD_TYPES.setdefault(name, type(value)), type(value), f"{name} of {words}")
         if name in ("as_of", "expires", "last_write") and value is not None:
