@@ -120,9 +120,9 @@ int main(int argc, char **argv) {
     }
     struct log log;
     log_init_stderr(&log, LOG_INFO);
+    log_info(&log, "node", "hello guests_max=%zu", guests_max);
     struct node node = {.env = env_uv_new(&log), .book = guestbook_new(guests_max)};
     node.started_ns = env_now_ns(node.env);
-    log_info(env_log(node.env), "node", "hello guests_max=%zu", guests_max);
     run_lines(&node);
     guestbook_free(node.book);
     env_uv_free(node.env);
