@@ -157,3 +157,5 @@ void client_stop_heartbeats(struct client *client) {
 }
 
 void client_lose_locks(struct client *client) { txn_release_locks(client->session->context.txn); }
+
+void client_hide_table_locks(struct client *client) { client->session->table_locks.count = 0; }

@@ -43,6 +43,8 @@ const char *run(struct client *client, const char *script);
 
 /* The leader drops the row locks of the client's open transaction, as after a failover. */
 void client_lose_locks(struct client *client);
+/* Hides its table locks, as if its node did not answer. Then only the fence protects a table. */
+void client_hide_table_locks(struct client *client);
 /* For tests that count commands while locks are held: their heartbeats are commands too. */
 void client_stop_heartbeats(struct client *client);
 

@@ -1,5 +1,6 @@
 """Clusters in which this build and the binary of the last release run side by side."""
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.bank import LedgerBank
 from cairntest.check import equal, fails, within
@@ -157,3 +158,25 @@ def founders_of_both_releases_share_their_tables():
                 equal(expected(OLD), run_checks(OLD, node))
             equal([(LOWEST, LOWEST)] * 3, [row[1:] for row in levels(cluster)])
             within(cairn(cluster, 1, "cluster", "upgrade"), f"supports only feature level {LOWEST}")
+
+
+@with_binaries
+def a_schema_change_waits_for_the_writers_of_both_releases():
+    with cluster_of(OLD) as cluster, ThreadPoolExecutor(1) as pool:
+        for node in cluster[1], cluster[3]:
+            replace(node, NEW)
+        migration, observer = cluster[1].connect(), cluster[3].connect()
+        migration.query("CREATE TABLE t (n int)")
+        is_waiting = f"SELECT cardinality(pg_blocking_pids({migration.pid})) > 0"
+        for change in "CREATE INDEX ON t (n)", "GRANT SELECT ON t TO PUBLIC", "ALTER TABLE t ADD m int":
+            for node in cluster[2], cluster[3]:
+                with node.connect() as writer, cluster[2].connect() as later:
+                    writer.query("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (1)")
+                    changed = pool.submit(migration.query, change)
+                    until("the change waits", lambda: observer.query(is_waiting).value == "t")
+                    later.query("INSERT INTO t VALUES (1)")
+                    equal("COMMIT", writer.query("COMMIT").tag)
+                    changed.result()
+                change = change.replace("ADD m int", "DROP m").replace("SELECT", "INSERT")
+        equal("12", observer.query("SELECT count(*) FROM t WHERE n = 1").value)
+        cairn(cluster, 0, "check")

@@ -114,8 +114,11 @@ enum status sql_references_new(struct sql_context *context, const struct sql_tab
     context->catalog.pins = &references->pins;
     enum status status = find_other(context, table->id, &pinned, error);
     /* The rows that will be noted have the columns of `table`. */
-    if (status == STATUS_OK && !context->catalog.changed && pinned->version != table->version)
+    if (status == STATUS_OK && !context->catalog.changed && pinned->version != table->version) {
         status = sql_error_from_status(error, STATUS_CONFLICT);
+        sql_catalog_forget(context->server->catalog, table);
+        sql_error_set_cause(error, CAUSE_LOCK_QUEUE, table->id); /* the statement is bound again */
+    }
     if (status == STATUS_OK && pinned->version != table->version) plan = NULL;
     /* Stricter levels verify each descriptor only once, and repeat only their first statement if
      * one is out of date. So it is better to find that out early. */

@@ -119,12 +119,32 @@ bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id,
     return false;
 }
 
+bool sql_locks_delay_fence(const Cairn__SessionLocks *locks, uint64_t table_id) {
+    for (size_t i = 0; i < locks->n_tables; i++) {
+        const Cairn__SessionTableLock *lock = locks->tables[i];
+        if (lock->table_id != table_id) continue;
+        enum ast_table_lock mode = sql_lock_standard_mode(lock->mode);
+        bool writes = mode == AST_LOCK_ROW_SHARE || mode == AST_LOCK_ROW_EXCLUSIVE;
+        if (lock->replicated ? mode != AST_LOCK_SHARE : writes && !locks->expects_retries)
+            return true;
+    }
+    return false;
+}
+
+bool sql_locks_hold_up(const Cairn__SessionLocks *other, const Cairn__SessionLocks *waiter) {
+    const Cairn__SessionTableLock *wanted = waiter->table_wanted;
+    if (waiter->before_fence) return sql_locks_delay_fence(other, wanted->table_id);
+    /* A writer passes the local lock of a schema change that is waiting for it. */
+    bool passes_local = other->before_fence && sql_locks_delay_fence(waiter, wanted->table_id);
+    return sql_locks_hold_against(other, wanted->table_id, wanted->mode,
+                                  wanted->replicated && !passes_local);
+}
+
 /* By a lock that `other` holds, or by a claim that is ahead of the waiter. */
 static bool blocks_table(const Cairn__SessionLocks *other, const Cairn__SessionLocks *waiter) {
     const Cairn__SessionTableLock *wanted = waiter->table_wanted, *claim = other->table_wanted;
     if (!wanted) return false;
-    if (sql_locks_hold_against(other, wanted->table_id, wanted->mode, wanted->replicated))
-        return true;
+    if (sql_locks_hold_up(other, waiter)) return true;
     return claim && other->table_claimed && !waiter->table_claimed &&
            keeps_out(claim, wanted->table_id, wanted->mode, true) &&
            !sql_locks_hold_against(waiter, claim->table_id, claim->mode, true);

@@ -36,6 +36,11 @@ enum ast_table_lock sql_lock_standard_mode(uint32_t mode);
 /* Does the session hold a table lock that keeps out such a request (sql_table_locks.h)? */
 bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id, uint32_t mode,
                             bool replicated);
+/* Does a schema change wait for the session before it raises the table's fence? It waits for READ
+ * COMMITTED writers and locking readers, and for replicated locks other than SHARE. */
+bool sql_locks_delay_fence(const Cairn__SessionLocks *locks, uint64_t table_id);
+/* Does `other` hold a lock that keeps out the waiter's table_wanted, which must be set? */
+bool sql_locks_hold_up(const Cairn__SessionLocks *other, const Cairn__SessionLocks *waiter);
 
 /* In sql_system_locks.c: the table pg_locks, and pg_blocking_pids, whose data is cached for the
  * statement. sql_locks_forget_waits frees that cache. */

@@ -129,6 +129,12 @@ static void cut(struct sql_batch *batch, uint64_t left) {
     if (left > 0 && batch->selection.count > left) batch->selection.count = (uint32_t)left;
 }
 
+/* READ COMMITTED repeats a statement alone, so the results of earlier ones do not matter. */
+static bool is_repeatable(const struct sql_context *context) {
+    return !context->gave_out || (context->txn && !context->cannot_repeat &&
+                                  txn_isolation_level(context->txn) == TXN_READ_COMMITTED);
+}
+
 /* The next page, and before the first one the columns. A conflict describes nothing: the statement
  * may be repeated, and then with other columns (its table was made anew), but is described once. */
 static enum status fetch(struct sql_session *session, const struct sql_execution_request *request,
@@ -137,7 +143,7 @@ static enum status fetch(struct sql_session *session, const struct sql_execution
     struct sql_context *context = &session->context;
     enum status status = sql_run_next(run, max_rows, rows, error);
     /* Some tables may not have been looked at; while nothing is given out, all can be repeated. */
-    if (status == STATUS_OK && ((*rows)->selection.count == 0 || !context->gave_out))
+    if (status == STATUS_OK && ((*rows)->selection.count == 0 || is_repeatable(context)))
         status = sql_statement_check(context, error);
     if (!*told) status = sql_statement_confirm(context, status, error);
     if (*told || status == STATUS_CONFLICT) return status;

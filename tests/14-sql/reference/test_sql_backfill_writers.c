@@ -36,9 +36,11 @@ static void reuse_key(struct client *client, const char *begin, bool frees_befor
     client_open(&writer, client->fixture);
     query_succeeds(&writer, begin);
     if (frees_before_build) query_succeeds(&writer, frees);
+    client_hide_table_locks(&writer);
     fixture_spawn(client->fixture, run_build, &build);
     await_rows(&build, client, 0);
     if (!frees_before_build) query_succeeds(&writer, frees);
+    client_hide_table_locks(&writer);
     await_rows(&build, client, rows);
     query_succeeds(client, "SELECT v FROM t WHERE id = 1"); /* caches the newest descriptor */
     query_fails(&writer, "INSERT INTO t VALUES (0, 1000); COMMIT", "40001");

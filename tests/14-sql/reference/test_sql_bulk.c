@@ -330,11 +330,13 @@ SQL_TEST("1", 0, of_a_large_copy_and_another_writer_the_second_to_commit_fails) 
     set_up(client, TABLE);
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
         succeed(client, "BEGIN ISOLATION LEVEL READ COMMITTED; " COPY);
+        client_hide_table_locks(client);
         succeed(&other, changes[i]);
         assert_fails("40001", client, "COMMIT");
     }
     assert_answer("DELETE 1\n", client, "DELETE FROM t");
     succeed(&other, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (0, 0)");
+    client_hide_table_locks(&other);
     assert_answer(COPIED, client, COPY);
     assert_fails("40001", &other, "COMMIT");
     assert_count(LARGE, &other, "t");

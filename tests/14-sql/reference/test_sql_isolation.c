@@ -182,6 +182,7 @@ SQL_TEST("4", 0, a_later_statement_does_not_hide_that_a_written_table_was_altere
             run(client, "SELECT * FROM u");
             run(client, begins[i / ARRAY_LEN(changes)]);
             run(client, "INSERT INTO u VALUES (1)");
+            if (i < ARRAY_LEN(changes)) client_hide_table_locks(client); /* READ COMMITTED */
             run(&other, changes[i % ARRAY_LEN(changes)]);
             assert_answer_has("40001", client, endings[e]);
             run(client, "ROLLBACK");
@@ -411,6 +412,7 @@ static void race_with_drop_index(struct client *client, const char *child, const
     assert_answer("BEGIN\nDELETE 1\n", client,
                   "BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM p WHERE id = 1");
     client_lose_locks(client);
+    client_hide_table_locks(client);
     assert_answer("DROP INDEX\n", &other, "DROP INDEX by_p");
     assert_answer("INSERT 0 1\n", &other, "INSERT INTO c VALUES (1)");
     assert_answer_has("40001", client, "SELECT * FROM c; COMMIT");

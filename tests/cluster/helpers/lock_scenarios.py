@@ -53,6 +53,9 @@ class Sessions:
             blocked = "SELECT count(*) FROM pg_stat_activity WHERE cardinality(pg_blocking_pids(pid)) > 0"
             until("the job waits", lambda: future.done() or answer(self.observer, blocked) != "0", every_s=0.002)
             assert not future.done(), f"it did not wait: {future.result()}"
+        elif expected == "succeeds":
+            actual = self.running.pop(name).result()
+            assert not actual[:1].isdigit(), f"the answer is {actual}"
         elif expected == "deadlock":
             answers = [self.running.pop(each).result() for each in list(self.running)]
             assert [each for each in answers if each[:1].isdigit()] == ["40P01"], answers

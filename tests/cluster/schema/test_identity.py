@@ -54,6 +54,11 @@ def a_deferred_check_reads_the_column_of_its_key():
             CREATE TABLE child (p int REFERENCES parent DEFERRABLE INITIALLY DEFERRED);
             INSERT INTO child VALUES (1)""") as (admin, user):
         user.run("BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM parent")
+        admin.run("SET lock_timeout = 20")
+        equal("55P03", sqlstate_of(admin.run, "ALTER TABLE child RENAME p TO former"))
+        equal("23503", sqlstate_of(user.run, "COMMIT"))
+        admin.run("RESET lock_timeout")
+        user.run("BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM parent")  # the change does not wait for it
         admin.run("ALTER TABLE child RENAME p TO former")
         admin.run("ALTER TABLE child ADD p bigint")
         assert sqlstate_of(user.run, "COMMIT") in ("23503", "40001")

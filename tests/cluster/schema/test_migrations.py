@@ -96,6 +96,75 @@ def statements_and_jobs_wait_for_each_other():
             "c: alter table log add y int -> 40P01", release, "a -> ALTER TABLE"])
 
 
+OBJECTS = """create sequence counter; create type mood as enum ('sad');
+create function f() returns trigger language plpgsql as 'begin return new; end';
+alter table t add m mood, add n int default nextval('counter'), add constraint k check (v > 0);
+create index old on t (v); create table child (id int references t)"""
+CHANGES = (
+    "create index on t (v)", "create unique index concurrently on t (v, id)", "drop index old", "reindex table t",
+    "comment on table t is 'x'", "grant select on t to public", "grant all on all tables in schema public to public",
+    "begin; grant select on t to public; comment on column t.v is 'x'; commit", "alter table t add w int default 1",
+    "alter table t add check (v < 100)", "alter table t drop constraint k", "alter table t alter v type bigint",
+    "alter table t rename n to x", "alter table t owner to other", "truncate t, child",
+    "alter type mood add value 'glad'", "create trigger g before insert on t for each row execute function f()")
+WRITES = ("insert into t values (2, 20)", "update t set v = 11", "select from t for update",
+          "insert into child values (1)")
+
+
+@test
+def a_schema_change_fails_no_writer_at_read_committed():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        sessions.observer.query("create role other")
+        for i, change in enumerate(CHANGES):
+            first, second = "bc" if i % 2 else "cb"
+            play(sessions, change, [
+                f"a: {OBJECTS}", f"{first}: begin; {WRITES[i % len(WRITES)]}", f"a: {change} -> waits",
+                f"{second}: begin; insert into t values (3, 30)",
+                f"{first}: insert into t values (4, 40); commit -> COMMIT",
+                f"{second}: commit -> COMMIT", "a -> succeeds",
+                f"b: select count(*) from t where v = 30 or v = 40 -> {0 if 'truncate' in change else 2}"])
+        equal(0, *cluster.cairn("check"))
+
+
+@test
+def a_change_that_waits_for_writers_can_be_passed_and_ended():
+    write, grant = "b: begin; insert into log values (1)", "grant select on log to public"
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        play(sessions, "a serializable writer is not waited for", [
+            "s: begin; insert into log values (1)", f"a: {grant} -> GRANT", "s: commit -> 40001"])
+        play(sessions, "lock_timeout and a cancel end the wait", [
+            write, "a: set lock_timeout = 20", "a: create index on log (n) -> 55P03", "a: reset lock_timeout",
+            f"a: {grant} -> waits", f"c: select pg_cancel_backend({sessions.connections['a'].pid}) -> t", "a -> 57014",
+            "b: commit -> COMMIT", "c: select count(*) from pg_indexes where tablename = 'log' -> 0"])
+        play(sessions, "a writer that came later is waited for too, and others pass again", [
+            write, "a: alter table log add x int -> waits", "c: begin; insert into log values (2)", "b: commit",
+            "s: insert into log values (3) -> INSERT 0 1", "a -> waits", "b: insert into log values (4) -> INSERT 0 1",
+            "c: commit -> COMMIT", "a -> ALTER TABLE"])
+        play(sessions, "two changes wait for the writer, and not for each other", [
+            write, "a: alter table log add x int -> waits", "c: alter table log add y int -> waits",
+            f"s: select pg_blocking_pids({sessions.connections['a'].pid}) -> {{{sessions.connections['b'].pid}}}",
+            "b: commit -> COMMIT", "a -> ALTER TABLE", "c -> ALTER TABLE"])
+        play(sessions, "the writer may lock the table", [
+            write, "a: alter table log add x int -> waits", "b: lock log; commit -> COMMIT", "a -> ALTER TABLE"])
+        play(sessions, "a change of several tables lets their writers finish", [
+            write, "a: grant select on t, log to public -> waits", "c: begin; insert into log values (2)", "b: commit",
+            "c: insert into t values (2, 20); commit -> COMMIT", "a -> GRANT"])
+        play(sessions, "in a deadlock, the change commits and the fence fails the writer", [
+            write, f"a: begin; select pg_advisory_xact_lock(1); {grant}", "a: commit -> waits",
+            "b: select count(pg_advisory_xact_lock(1)) -> 1", "a -> COMMIT", "b: commit -> 40001"])
+        play(sessions, "a node that only read the table during a change has no outdated descriptor", [
+            "a: begin; alter table log add x int", "a: commit; begin; create index on log (n)", "b: select from log",
+            "b: select x from log", "a: commit", "b: begin; select 1", "b: insert into log values (1)",
+            "b: commit -> COMMIT"])
+        release = "c: select pg_advisory_unlock(1)"
+        for action, ending in ("add x int", "ALTER TABLE"), ("add check (n > 1)", "23514"):
+            play(sessions, "a job waits for writers before it ends or is undone", job_that_waits(action) + [
+                "b: begin; insert into log values (2)", release, "a -> job", "s: insert into log values (3)",
+                "b: commit -> COMMIT", f"a -> {ending}"])
+
+
 @test
 def a_single_statement_that_rewrites_a_busy_table_succeeds():
     changes = ("ALTER v TYPE numeric", "DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (v, id)")
