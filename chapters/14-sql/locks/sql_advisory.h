@@ -12,16 +12,18 @@
  *
  * The claims of table locks (sql_table_locks.h) are such rows too, with a lock mode for `shared`.
  *
- * A node that has been cut off for as long has lost its locks, and says so in its log. */
+ * A node that could not renew a lock for as long has lost it. The holder cannot commit any more,
+ * though a commit that it has already sent is not fenced. The holder of an advisory lock is also
+ * disconnected (57P01), at the latest when it begins a statement. */
 #ifndef CAIRN_SQL_ADVISORY_H
 #define CAIRN_SQL_ADVISORY_H
 
 #include "sql_session_internal.h"
 
 #define SQL_ADVISORY_LEASE_NS (15 * NS_PER_S)
-/* Of a node: it renews them one by one, in a third of their lease. More: 53200. */
+/* Of a node. More: 53200. */
 enum { SQL_ADVISORY_LOCKS_MAX = 1000 };
-/* The same for claims, which it renews in batches. */
+/* The same for claims. */
 enum { SQL_TABLE_CLAIMS_MAX = 10000 };
 
 /* Classes that no database has. Their key is a table's id. */
@@ -40,7 +42,7 @@ void sql_advisory_stop(struct sql_server *server);
 enum status sql_advisory_ask(struct sql_session *session, const struct sql_datum *args,
                              uint32_t arg_count, struct sql_datum *out,
                              struct sql_error *error) MUST_CHECK;
-/* Marks the state that SQL_ADVISORY_STATEMENT returns to. */
+/* Marks the state that SQL_ADVISORY_STATEMENT returns to. Ends a session that has lost a lock. */
 void sql_advisory_begin_statement(struct sql_session *session);
 enum sql_advisory_end {
     SQL_ADVISORY_STATEMENT,   /* the session-level locks that the running statement took */
@@ -79,7 +81,7 @@ void sql_advisory_release_claim(struct sql_session *session, uint64_t table_id,
                                 enum ast_table_lock mode);
 /* Does the node keep claims, and fewer than its limit? Never suspends. */
 bool sql_advisory_has_room_for_claim(const struct sql_server *server);
-/* May the lease of one of the session's claims have run out? Never suspends. */
-bool sql_advisory_has_lost_claim(const struct sql_session *session);
+/* May the lease of one of the session's locks or claims have run out? Never suspends. */
+bool sql_advisory_has_lost_lock(const struct sql_session *session);
 
 #endif

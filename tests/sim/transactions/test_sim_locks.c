@@ -174,3 +174,56 @@ TEST("1", 0, a_child_whose_locks_are_lost_commits_only_if_its_keys_still_exist) 
     assert_int_equal(SIM_FAILED, commit_child_after("DELETE FROM parent WHERE id = 1"));
     assert_int_equal(SIM_FAILED, commit_child_after("UPDATE parent SET code = 9 WHERE id = 2"));
 }
+
+/* ---- the lease of an advisory lock ---------------------------------------------------------- */
+
+enum { HOLDER_NODE = 3 };
+
+static void run_ok(struct sim_client *client, uint64_t node, const char *sql) {
+    if (sim_client_run(client, node, sql, TIMEOUT_NS) != SIM_OK)
+        fail_msg("%s: %s", client->sqlstate, sql);
+}
+
+static void assert_row(struct sim_client *client, uint64_t node, const char *sql, const char *row) {
+    run_ok(client, node, sql);
+    buf_append_byte(&client->rows, 0);
+    assert_string_equal(row, (const char *)client->rows.data);
+}
+
+/* `last` is sent while the node is paused, so it arrives before the node can try to renew. */
+static void lose_lock(const char *first, const char *last) {
+    struct world *world = world_new(1);
+    struct sim_client *holder = &world->workers[0].client, *next = &world->workers[1].client;
+    run_ok(next, 1, "CREATE TABLE ledger AS SELECT 0 AS n");
+    run_ok(holder, HOLDER_NODE, first);
+    sim_pause(world->cluster.sim, HOLDER_NODE, 30 * NS_PER_S);
+    run_ok(next, 1, "SELECT pg_advisory_lock(1)");
+    assert_int_not_equal(SIM_OK, sim_client_run(holder, HOLDER_NODE, last, TIMEOUT_NS));
+    sim_run(world->cluster.sim, 10 * NS_PER_S);
+    assert_row(next, 1, "SELECT count(*), sum(n) FROM ledger", "1|0\n");
+    assert_row(next, 1, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'", "1\n");
+    world_free(world);
+}
+
+TEST("1", 0, a_session_whose_advisory_lock_has_expired_commits_nothing) {
+    lose_lock("SELECT pg_advisory_lock(1)", "UPDATE ledger SET n = 1");
+    lose_lock("SELECT pg_advisory_lock_shared(1)", "SELECT pg_advisory_unlock_shared(1)");
+    lose_lock("BEGIN; SELECT pg_advisory_xact_lock(1); INSERT INTO ledger VALUES (1)", "COMMIT");
+}
+
+TEST("1", 0, advisory_locks_survive_short_pauses_of_their_node_and_of_the_others) {
+    struct world *world = world_new(1);
+    struct sim *sim = world->cluster.sim;
+    struct sim_client *holder = &world->workers[0].client, *next = &world->workers[1].client;
+    run_ok(holder, HOLDER_NODE, "SELECT count(pg_advisory_lock(g)) FROM generate_series(1, 300) g");
+    for (int round = 0; round < 5; round++) { /* at each phase of the renewal interval */
+        sim_pause(sim, HOLDER_NODE, 8 * NS_PER_S);
+        sim_run(sim, 15 * NS_PER_S);
+        sim_pause(sim, 1, 6 * NS_PER_S);
+        sim_pause(sim, 2, 6 * NS_PER_S);
+        sim_run(sim, 16 * NS_PER_S);
+    }
+    assert_row(next, 1, "SELECT pg_try_advisory_lock(1), pg_try_advisory_lock(300)", "f|f\n");
+    assert_row(holder, HOLDER_NODE, "SELECT pg_advisory_unlock(300)", "t\n");
+    world_free(world);
+}
