@@ -1,6 +1,7 @@
 /* sql_access.c - privileges on tables, schemas and databases. */
 #include "sql_access.h"
 
+#include "mvcc_timestamp.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
@@ -219,6 +220,36 @@ enum status sql_access_check_read(struct sql_context *context, uint64_t table_id
     return check_current(context, AST_TABLE, table_id, name, SQL_PRIVILEGE_SELECT, error);
 }
 
+bool sql_access_may_differ_at(struct sql_context *context, hlc_timestamp timestamp) {
+    if (context->identity.role == SQL_ROLE_ADMINISTRATOR || sql_role_has(context, SQL_SUPERUSER))
+        return false;
+    const struct sql_globals *globals = context->identity.globals;
+    return globals->version != 0 && (globals->seen_at == 0 || timestamp < globals->seen_at);
+}
+
+/* A grant does not open what was dropped, truncated or overwritten before it. */
+enum status sql_access_check_past(struct sql_context *context, enum ast_relation_kind kind,
+                                  uint64_t id, const char *name, hlc_timestamp timestamp,
+                                  struct sql_error *error) {
+    struct sql_rights_key key = {id, context->identity.role, SQL_AT_PRESENT};
+    struct sql_object_rights rights;
+    bool is_function = kind == AST_FUNCTION;
+    if (!sql_access_may_differ_at(context, timestamp) ||
+        sql_roles_include(sql_roles_current(context), SQL_ROLE_READ_ALL_DATA))
+        return STATUS_OK;
+    TRY(sql_rights_find(context, key, 0, &rights, error));
+    if (rights.held & SQL_RIGHT_OF_OWNER) return STATUS_OK;
+    TRY(sql_rights_read_at(context, id, timestamp, &rights, error));
+    if (is_function ? rights.held & SQL_PRIVILEGE_EXECUTE
+                    : rights.uses_schema && (rights.held & SQL_PRIVILEGE_SELECT))
+        return STATUS_OK;
+    (void)deny(sql_kind(kind)->name, name, error);
+    sql_error_detail(error, "The role did not have the privilege at %s.",
+                     mvcc_timestamp_format(timestamp).text);
+    sql_error_hint(error, "Read at a time after the GRANT, or start a new feed.");
+    return STATUS_INVALID;
+}
+
 enum status sql_access_check_sequence(struct sql_context *context, uint64_t id, const char *name,
                                       uint32_t privileges, struct sql_error *error) {
     return check_current(context, AST_SEQUENCE, id, name, privileges, error);
@@ -336,7 +367,12 @@ static enum status check_as_planned(struct sql_context *context, const struct bo
     if (txn_is_historical(context->txn)) TRY(held_now(context, access, &held, error));
     if (access->privileges & ~held) return deny_object(access->table, error);
     context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
-    return STATUS_OK;
+    if (!txn_is_historical(context->txn) ||
+        !(access->privileges & (SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_EXECUTE)))
+        return STATUS_OK;
+    return sql_access_check_past(context, access->table->kind, access->table->id,
+                                 sql_object_name(access->table), txn_read_timestamp(context->txn),
+                                 error);
 }
 
 /* Judges the whole statement twice: at the snapshot, and at present. */

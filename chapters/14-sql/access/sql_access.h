@@ -53,6 +53,14 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
 /* Requires SELECT on a table and USAGE on its schema, by their current grants. */
 enum status sql_access_check_read(struct sql_context *context, uint64_t table_id, const char *name,
                                   struct sql_error *error) MUST_CHECK;
+/* Before a read of the past, besides the check of the current grants: requires that the role had
+ * SELECT then, or EXECUTE on a function. Those who now own the object or have pg_read_all_data are
+ * exempt. CONFLICT if that time has been garbage collected. */
+enum status sql_access_check_past(struct sql_context *context, enum ast_relation_kind kind,
+                                  uint64_t id, const char *name, hlc_timestamp timestamp,
+                                  struct sql_error *error) MUST_CHECK;
+/* False if the check of the current grants also holds for all times from this one on. */
+bool sql_access_may_differ_at(struct sql_context *context, hlc_timestamp timestamp);
 /* Requires at least one of `privileges` on a sequence. INSERT stands for the right to fill the
  * identity column that the sequence serves. */
 enum status sql_access_check_sequence(struct sql_context *context, uint64_t id, const char *name,

@@ -109,14 +109,15 @@ static enum status read_rights(const struct sql_context *context, struct txn *tx
     return add_identity_right(txn, &object, roles, arena, &entry->rights.held, error);
 }
 
-/* In a transaction of its own, so that the session's commit does not depend on what is read. */
+/* In a transaction of its own, so that the session's commit does not depend on what is read.
+ * `timestamp` is ignored for SQL_AT_PRESENT. */
 static enum status read_committed(struct sql_context *context, struct arena *arena,
-                                  struct sql_rights_entry *entry, struct sql_error *error) {
+                                  hlc_timestamp timestamp, struct sql_rights_entry *entry,
+                                  struct sql_error *error) {
     struct txn_manager *txns = context->server->options.txns;
     bool at_present = entry->key.moment == SQL_AT_PRESENT;
-    struct txn *txn = at_present
-                          ? txn_begin(txns, &context->request)
-                          : txn_begin_at(txns, &context->request, txn_read_timestamp(context->txn));
+    struct txn *txn = at_present ? txn_begin(txns, &context->request)
+                                 : txn_begin_at(txns, &context->request, timestamp);
     struct sql_globals *globals = NULL;
     enum status status = sql_globals_read(context->server, txn, &globals, error);
     if (status == STATUS_OK) status = read_rights(context, txn, globals, arena, entry, error);
@@ -125,6 +126,16 @@ static enum status read_committed(struct sql_context *context, struct arena *are
         status = sql_globals_refresh(context, 0, error);
     sql_globals_release(globals);
     txn_free(txn);
+    return status;
+}
+
+enum status sql_rights_read_at(struct sql_context *context, uint64_t id, hlc_timestamp timestamp,
+                               struct sql_object_rights *out, struct sql_error *error) {
+    struct sql_rights_entry entry = {.key = {id, context->identity.role, SQL_AT_SNAPSHOT}};
+    struct arena arena = {0};
+    enum status status = read_committed(context, &arena, timestamp, &entry, error);
+    arena_deinit(&arena);
+    *out = entry.rights;
     return status;
 }
 
@@ -172,11 +183,12 @@ enum status sql_rights_find(struct sql_context *context, struct sql_rights_key k
     }
     const struct sql_globals *globals = context->identity.globals;
     struct arena arena = {0};
+    hlc_timestamp snapshot = key.moment == SQL_AT_SNAPSHOT ? txn_read_timestamp(context->txn) : 0;
     entry->globals_version = globals->version;
     entry->generation = context->catalog.generation;
     enum status status = key.moment == SQL_IN_TRANSACTION
                              ? read_rights(context, context->txn, globals, &arena, entry, error)
-                             : read_committed(context, &arena, entry, error);
+                             : read_committed(context, &arena, snapshot, entry, error);
     arena_deinit(&arena);
     *out = entry->rights;
     if (status != STATUS_OK) sql_rights_forget(context);

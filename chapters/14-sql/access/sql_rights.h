@@ -41,6 +41,9 @@ struct sql_object_rights {
 enum status sql_rights_find(struct sql_context *context, struct sql_rights_key key,
                             uint64_t min_version, struct sql_object_rights *out,
                             struct sql_error *error) MUST_CHECK;
+/* Those of the current role at any time in the past. They are not cached. May suspend. */
+enum status sql_rights_read_at(struct sql_context *context, uint64_t id, hlc_timestamp timestamp,
+                               struct sql_object_rights *out, struct sql_error *error) MUST_CHECK;
 /* Empties the cache. */
 void sql_rights_forget(struct sql_context *context);
 

@@ -135,6 +135,39 @@ enum status feed_check_access(struct sql_context *context, const struct feed_def
     return STATUS_OK;
 }
 
+static enum status check_access_at(struct sql_context *context, const struct feed_definition *feed,
+                                   hlc_timestamp timestamp, struct sql_error *error) {
+    sql_statement_go_on(context);
+    for (size_t i = 0; i < feed->table_count; i++)
+        TRY(sql_access_check_past(context, AST_TABLE, feed->tables[i].id, feed->tables[i].label,
+                                  timestamp, error));
+    return STATUS_OK;
+}
+
+/* Every change of a grant, an owner or a membership writes the version of the globals. */
+enum status feed_check_past_access(struct sql_context *context, const struct feed_definition *feed,
+                                   hlc_timestamp from, struct txn *txn, struct arena *arena,
+                                   struct sql_error *error) {
+    if (!sql_access_may_differ_at(context, from)) return STATUS_OK;
+    TRY(check_access_at(context, feed, from, error));
+    struct txn_changes changes = {.end = SQL_CATALOG_PREFIX(KEY_VERSION + 1),
+                                  .after = from,
+                                  .done = from == txn_read_timestamp(txn)};
+    enum status status = STATUS_OK;
+    buf_append_slice(&changes.start, SQL_CATALOG_PREFIX(KEY_VERSION));
+    while (status == STATUS_OK && !changes.done) {
+        const Cairn__KvChangesReply *page = NULL;
+        struct error cause;
+        txn_set_request(txn, &context->request);
+        if (txn_changes_next(txn, &changes, arena, &page, &cause) != STATUS_OK)
+            status = sql_error_from(error, &cause);
+        for (size_t i = 0; status == STATUS_OK && i < page->n_changes; i++)
+            status = check_access_at(context, feed, page->changes[i]->timestamp, error);
+    }
+    buf_deinit(&changes.start);
+    return status;
+}
+
 const char *feed_hold_name(const struct sql_context *context, const char *name,
                            struct arena *arena) {
     return arena_printf(arena, SQL_FEED_HOLD_PREFIX "%s", context->catalog.database_id, name);

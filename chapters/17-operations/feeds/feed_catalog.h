@@ -43,6 +43,10 @@ enum status feed_read_descriptors(const struct feed_definition *feed, struct txn
  * tables. */
 enum status feed_check_access(struct sql_context *context, const struct feed_definition *feed,
                               struct sql_error *error) MUST_CHECK;
+/* After that check, the same for every time between `from` and the timestamp of `txn`. */
+enum status feed_check_past_access(struct sql_context *context, const struct feed_definition *feed,
+                                   hlc_timestamp from, struct txn *txn, struct arena *arena,
+                                   struct sql_error *error) MUST_CHECK;
 
 /* Returns the name of the feed's GC hold in the session's database, in the arena. */
 const char *feed_hold_name(const struct sql_context *context, const char *name,

@@ -256,6 +256,9 @@ static enum status advance(struct feed_reader *reader, struct interval *interval
         TRY(cut_at_schema_changes(reader, &interval->arena, error));
     }
     TRY(open_interval(reader, interval, error));
+    TRY(feed_check_past_access(reader->context, feed,
+                               cursor->after != 0 ? cursor->after : cursor->upto, reader->head,
+                               &interval->arena, error));
     for (size_t i = 0; i < feed->table_count; i++) {
         if (feed->tables[i].id < cursor->table_id) continue;
         cursor->table_id = feed->tables[i].id;

@@ -14,6 +14,37 @@ def answer(session, text):
     return rows[0][0] if rows else None
 
 
+@test
+def a_grant_does_not_open_what_was_removed_before_it():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
+        def now():
+            return admin.query("SELECT cluster_logical_timestamp()").value
+
+        def refusals(user, time):
+            with cluster[1].connect(user=user) as session:
+                return [answer(session, text) for text in (
+                    f"SELECT * FROM s.t AS OF SYSTEM TIME {time}", f"READ FEED FOR s.t WITH (cursor = '{time}')",
+                    f"READ FEED FOR s.t WITH (initial_scan, until = '{time}')",
+                    f"BEGIN AS OF SYSTEM TIME {time}; TABLE s.t")].count("42501")
+
+        admin.run("""CREATE SCHEMA s; CREATE TABLE s.t AS SELECT 1 AS id, 'x' AS secret; CREATE ROLE staff;
+            CREATE USER granted; CREATE USER member; CREATE USER visitor; CREATE USER heir; CREATE USER auditor;
+            CREATE USER early IN ROLE staff; GRANT SELECT ON s.t TO staff, visitor;
+            GRANT USAGE ON SCHEMA s TO staff, granted, heir""")
+        before = now()
+        admin.run("""ALTER TABLE s.t DROP secret; GRANT SELECT ON s.t TO granted; GRANT staff TO member;
+            GRANT USAGE ON SCHEMA s TO visitor; ALTER TABLE s.t OWNER TO heir; GRANT pg_read_all_data TO auditor""")
+        after = now()
+        for user in "granted", "member", "visitor":
+            equal((4, 0), (refusals(user, before), refusals(user, after)), user)
+        for user in "early", "heir", "auditor":
+            equal(0, refusals(user, before), user)
+        for text in ("REVOKE staff FROM member", "INSERT INTO s.t VALUES (2)", "DELETE FROM s.t",
+                     "GRANT staff TO member"):
+            admin.run(text)
+        equal(1, refusals("member", after), "only the feed crosses the time without the privilege")
+
+
 CASCADE = """CREATE ROLE keeper; CREATE ROLE team; CREATE USER clerk IN ROLE team;
     CREATE SCHEMA shop AUTHORIZATION keeper; CREATE SCHEMA code AUTHORIZATION keeper;
     CREATE SCHEMA logs AUTHORIZATION keeper; CREATE SCHEMA decoy AUTHORIZATION keeper;

@@ -56,6 +56,8 @@ TEST("1", 0, an_ordinary_role_reads_locally_and_loses_access_within_a_second) {
     sim_client_init(&administrator, &world->cluster);
     sim_client_surely(&administrator, "CREATE ROLE app; GRANT SELECT ON bank TO app");
     regions_expect(world, ASIA, "SET ROLE app", "");
+    assert_int_equal(SIM_FAILED, run_in_asia(world, STALE_TOTAL)); /* its time precedes the GRANT */
+    sim_run(world->sim, 5 * NS_PER_S);
     regions_expect(world, ASIA, STALE_TOTAL, "800\n");
     for (int i = 0; i < 10; i++) {
         sim_run(world->sim, 1300 * NS_PER_MS);
