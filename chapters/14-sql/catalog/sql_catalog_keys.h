@@ -31,7 +31,7 @@ enum restore_phase {
     X(KEY_ROLE, 22, RESTORE_CATALOG)         /* oid: a RoleDescriptor */                           \
     X(KEY_VERSION, 23, RESTORE_FINISH)       /* 0: the version of all databases and roles */       \
     X(KEY_DROPPED_NAME, 24, RESTORE_CATALOG) /* name: this database was dropped */                 \
-    X(KEY_HOLD, 30, RESTORE_NEVER)           /* name: sql_holds.h */                               \
+    X(KEY_HOLD, 30, RESTORE_NEVER)           /* name: sql_holds.h; feeds are restored */           \
     X(KEY_RESTORE, 31, RESTORE_NEVER)        /* 0: the record of a restore */
 
 #define SQL_KEY_KIND(name, number, phase) name = (number),

@@ -21,8 +21,9 @@
 #include "sql_catalog_keys.h"
 #include "txn.h"
 
+#define SQL_FEED_HOLD_KIND "feed/"
 /* A printf format, given a database's ID, for the name prefix of the holds of its change feeds. */
-#define SQL_FEED_HOLD_PREFIX "feed/%" PRIu64 "/"
+#define SQL_FEED_HOLD_PREFIX SQL_FEED_HOLD_KIND "%" PRIu64 "/"
 
 struct sql_hold {
     const char *name; /* "kind/instance" */

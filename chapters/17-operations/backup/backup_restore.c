@@ -129,6 +129,9 @@ static enum status run_restore(struct restore *restore, struct error *error) {
     TRY(run_phase(restore, RESTORE_CATALOG, error));
     /* Any earlier, leases would expire before their owners can connect. */
     TRY(backup_etcd_finish(restore->env, restore->result->etcd_source, client, error));
+    TRY(backup_client_status(client, &restore->filter.arena, &cluster, error));
+    restore->filter.backup_at = restore->chain->at;
+    restore->filter.now = cluster.now;
     return run_phase(restore, RESTORE_FINISH, error);
 }
 

@@ -11,6 +11,7 @@
 #include "sql_catalog.pb-c.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
+#include "sql_holds.h"
 #include "sql_path.h"
 
 /* A storage id with an index id, or a table id with DESCRIPTOR. */
@@ -109,6 +110,21 @@ static enum status release_job(struct restore_filter *filter, struct buf *value,
     return STATUS_OK;
 }
 
+/* A feed's position moves to just before the end of the restore, so its consumer gets a reset
+ * (feed_origin.h) however old the backup is. What was left of its TTL starts again. */
+static enum status restore_feed(const struct restore_filter *filter, struct buf *value,
+                                enum restore_phase *out, struct error *error) {
+    if (value->len < 2 * sizeof(hlc_timestamp))
+        return error_set(error, STATUS_CORRUPT, "the backup has a malformed feed");
+    uint8_t *position = value->data, *expiry = position + sizeof(hlc_timestamp);
+    hlc_timestamp old_expiry = load_u64le(expiry);
+    store_u64le(position, filter->now);
+    store_u64le(expiry, filter->now +
+                            (old_expiry > filter->backup_at ? old_expiry - filter->backup_at : 0));
+    *out = RESTORE_FINISH;
+    return STATUS_OK;
+}
+
 /* Does the key belong to a temporary or dropped object? `key` is positioned after the kind. */
 static bool is_omitted(const struct restore_filter *filter, uint64_t kind, struct reader *key) {
     if (kind == KEY_SCOPED_NAME) (void)get_ordered_u64(key); /* the database */
@@ -147,6 +163,9 @@ enum status restore_filter_classify(struct restore_filter *filter, struct slice 
     arena_reset(&filter->scratch);
     if (kind == KEY_TABLE) TRY(add_table(filter, value, error));
     if (kind == KEY_JOB) TRY(release_job(filter, value, error));
+    if (kind == KEY_HOLD && slice_has_prefix(slice_from(key, SQL_CATALOG_PREFIX_BYTES),
+                                             SLICE_LITERAL(SQL_FEED_HOLD_KIND)))
+        return restore_feed(filter, value, out, error);
     return is_omitted(filter, kind, &fields) ? STATUS_OK : find_phase(kind, out, error);
 }
 

@@ -3,6 +3,8 @@
 
 #include "feed_key.h"
 #include "mvcc_timestamp.h"
+#include "scan.h"
+#include "sql_array.h"
 #include "sql_entry.h"
 #include "sql_enum.h"
 #include "sql_json.h"
@@ -73,11 +75,37 @@ static void put_name(const struct sql_table_column *column, bool first, struct b
     buf_append_byte(out, ':');
 }
 
+static bool is_json_null(const struct sql_datum *value) {
+    return !value->is_null && (value->type == SQL_JSON || value->type == SQL_JSONB) &&
+           slice_has_prefix(scan_blanks(value->text), SLICE_LITERAL("null"));
+}
+
+/* A JSON array has no bounds, and its nulls are taken for SQL's. An array that would lose either
+ * is replaced by its text in SQL's syntax. */
+static enum status keep_array_exact(const struct feed_encoder *encoder, struct sql_datum *value,
+                                    struct arena *scratch, struct sql_error *error) {
+    struct sql_array array;
+    bool is_lossy = false;
+    if (value->is_null || !sql_type_is_array(value->type)) return STATUS_OK;
+    TRY(sql_array_open(scratch, value, &array, error));
+    for (uint32_t d = 0; d < array.dimensions; d++)
+        is_lossy |= array.first[d] != 1;
+    for (uint32_t i = 0; i < array.count; i++)
+        is_lossy |= is_json_null(&array.elements[i]);
+    if (!is_lossy) return STATUS_OK;
+    struct buf literal = BUF_INIT;
+    sql_datum_print(value, &encoder->clock, &literal);
+    *value = sql_datum_text(SQL_TEXT, arena_dup_slice(scratch, buf_slice(&literal)));
+    buf_deinit(&literal);
+    return STATUS_OK;
+}
+
 static enum status put_member(const struct feed_encoder *encoder, bool first, uint32_t column,
                               struct sql_datum value, struct arena *scratch, struct buf *out,
                               struct sql_error *error) {
     put_name(&encoder->table->columns[column], first, out);
     size_t start = out->len;
+    TRY(keep_array_exact(encoder, &value, scratch, error));
     TRY(sql_put_json(scratch, &encoder->clock, &value, out, error));
     /* A value of type json keeps its white space, which may include line breaks. */
     for (size_t i = start; i < out->len; i++)
@@ -101,6 +129,19 @@ static enum status put_key(const struct feed_encoder *encoder, struct slice key,
                          encoder->label);
 }
 
+/* Names the columns whose null is JSON's, if there are any. */
+static void put_json_nulls(const struct feed_encoder *encoder, struct buf *out) {
+    bool first = true;
+    for (uint32_t i = 0; i < encoder->row.column_count; i++) {
+        struct sql_datum datum = sql_column_get(&encoder->row.columns[i], 0);
+        if (!is_json_null(&datum)) continue;
+        put_string(out, first ? ",\"json_nulls\":[" : ",",
+                   encoder->table->columns[encoder->columns[i]].name);
+        first = false;
+    }
+    if (!first) buf_append_byte(out, ']');
+}
+
 static enum status put_row(struct feed_encoder *encoder, struct slice key, struct slice value,
                            struct arena *scratch, struct buf *out, struct sql_error *error) {
     struct error cause;
@@ -111,6 +152,7 @@ static enum status put_row(struct feed_encoder *encoder, struct slice key, struc
         TRY(put_member(encoder, i == 0, encoder->columns[i], datum, scratch, out, error));
     }
     buf_append_byte(out, '}');
+    put_json_nulls(encoder, out);
     return STATUS_OK;
 }
 

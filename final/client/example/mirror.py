@@ -12,7 +12,7 @@ import time
 from typing import Any, Optional
 
 import psycopg2
-from psycopg2.sql import SQL, Identifier, Literal
+from psycopg2.sql import SQL, Composed, Identifier, Literal
 
 
 def apply(target: Any, copy: Identifier, line: str) -> None:
@@ -23,11 +23,20 @@ def apply(target: Any, copy: Identifier, line: str) -> None:
         target.execute(SQL("DROP TABLE IF EXISTS {0}; CREATE TABLE {0} ({1}, PRIMARY KEY ({2}))").format(
             copy, SQL(", ").join(columns), SQL(", ").join(map(Identifier, message["reset"]["key"]))))
         return
+
     # PostgreSQL parses the original text, so that no number passes through a float.
-    statement = "DELETE FROM {0} WHERE ({1}) = (SELECT {1} FROM json_populate_record(NULL::{0}, {2}::json -> 'key'))"
+    def values(member: str, json_nulls: list[str]) -> Composed:
+        columns = [SQL("coalesce({}, 'null')" if name in json_nulls else "{}").format(Identifier(name))
+                   for name in message[member]]
+        return SQL("SELECT {} FROM json_populate_record(NULL::{}, {}::json -> {})").format(
+            SQL(", ").join(columns), copy, Literal(line), Literal(member))
+
+    key = message["key"]
+    statement = SQL("DELETE FROM {} WHERE ({}) = ({})").format(
+        copy, SQL(", ").join(map(Identifier, key)), values("key", [name for name in key if key[name] is None]))
     if message["row"] is not None:
-        statement += "; INSERT INTO {0} SELECT * FROM json_populate_record(NULL::{0}, {2}::json -> 'row')"
-    target.execute(SQL(statement).format(copy, SQL(", ").join(map(Identifier, message["key"])), Literal(line)))
+        statement += SQL("; INSERT INTO {} {}").format(copy, values("row", message.get("json_nulls", [])))
+    target.execute(statement)
 
 
 def load_position(target: Any, name: str) -> Optional[str]:

@@ -35,6 +35,8 @@ def a_feed_says_when_it_starts_somewhere_else_than_was_asked():
         within(feed(0, "t", "--name=f", f"--cursor={first}", "--until=now"), "--cursor is ignored")
         within(feed(0, "--name=f", f"--cursor={first}", "--until=now"), '"row":{"id":1}', "keeps its position")
         within(feed(0, "t", "--name=g", f"--cursor={first}", "--until=now"), f"starts after {first}", '"row":{"id":1}')
+        within(feed(1, "t", "--name=h", "--initial-scan", f"--cursor={first}", "--until=now"), "omit one")
+        sql.query(f"CREATE FEED IF NOT EXISTS f FOR t WITH (initial_scan, cursor = '{first}')")
         within(feed(0, "--name=f", f"--until={first}"), "already past --until")
         for source, notices in ("t", []), ("--name=f", ["cairn: with --cursor, feed f keeps its position"]):
             equal([*notices, f"cairn: --cursor={last} is later than --until={first}"],
@@ -57,6 +59,17 @@ def a_named_feed_acknowledges_nothing_that_may_be_unread():
         equal(2, done.returncode)
         equal(0, *cluster.cairn(*command, f"--cursor={sql.query(NOW).value}"))
         equal([{"id": 1}], brief(run_feed(cluster, "--name=f")))
+
+
+@test
+def a_row_tells_the_null_of_json_from_that_of_sql_and_keeps_the_bounds_of_an_array():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("""CREATE TABLE t (id int PRIMARY KEY, a jsonb, b json, c jsonb[], d int[]);
+            INSERT INTO t VALUES (1, 'null', ' null', '{"null",NULL}', '[0:0]={7}'),
+                (2, NULL, '"null"', '{NULL}', '{7}')""")
+        equal([({"id": 1, "a": None, "b": None, "c": '{"null",NULL}', "d": "[0:0]={7}"}, ["a", "b"]),
+               ({"id": 2, "a": None, "b": "null", "c": [None], "d": [7]}, None)],
+              [(line["row"], line.get("json_nulls")) for line in run_feed(cluster, "t", "--initial-scan")[1:-1]])
 
 
 @test
@@ -311,7 +324,8 @@ def the_example_mirrors_a_feed_in_postgresql():
         mirror = spawn(command, stderr=subprocess.DEVNULL)
         columns = iter(("a numeric DEFAULT 0.12345678901234567890, ADD b bytea DEFAULT '\\x00ff'",
                         "c timestamptz DEFAULT now(), ADD \"d%s\" text[] DEFAULT '{it''s,NULL}'",
-                        "e jsonb DEFAULT '{\"a\": [1]}', ADD f float8 DEFAULT 'NaN', ADD g interval DEFAULT '1 day'"))
+                        "e jsonb DEFAULT '{\"a\": [1]}', ADD f float8 DEFAULT 'NaN', ADD g interval DEFAULT '1 day', "
+                        "ADD h jsonb DEFAULT 'null', ADD i json, ADD j jsonb[] DEFAULT '{\"null\",NULL}'"))
         for _ in disturb(bank, 3):
             with cluster[1].connect() as sql:
                 sql.query(f"ALTER TABLE accounts ADD {next(columns)}")

@@ -185,8 +185,11 @@ def a_feed_from_before_a_recovery_or_a_restore_starts_over():
                     equal(["reset", {"id": 1}], changes)
                 execute(server, "INSERT INTO t VALUES (3)")
                 equal([{"id": 3}], read(server, "FOR t", cursor=fresh)[0])
-        equal(["reset", {"id": 1}, {"id": 3}], brief(run_feed(cluster, "--name=f")))
-        equal([], brief(run_feed(cluster, "--name=f")))
+            with restored[1].connect() as sql:
+                equal([("feed/0/f", "active")], [(row[0], row[-1]) for row in sql.query("SHOW HOLDS").rows])
+            for other in (cluster, restored):
+                equal(["reset", {"id": 1}, {"id": 3}], brief(run_feed(other, "t", "--name=f")))
+                equal([], brief(run_feed(other, "--name=f")))
         equal("1", value(node, f"SELECT sum(id) FROM t AS OF SYSTEM TIME {start}"))
 
 
