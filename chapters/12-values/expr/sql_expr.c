@@ -3,6 +3,8 @@
 
 #include "row_codec.h"
 #include "sql_array.h"
+#include "sql_corrections.h"
+#include "sql_datetime.h"
 #include "time_zone.h"
 
 const struct sql_expr *sql_expr_strip_relabel(const struct sql_expr *expr) {
@@ -104,18 +106,37 @@ bool sql_expr_node_may_be_stored(const struct sql_expr *expr) {
     return expr->call.function->volatility == SQL_IMMUTABLE && !prints_by_clock(expr);
 }
 
+static const struct sql_expr *collation_source(const struct sql_expr *expr);
+
+/* The node at or below the arguments that gives them their collation, or NULL. */
+static const struct sql_expr *input_collation_source(const struct sql_expr *expr) {
+    const struct sql_expr *found = NULL;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        const struct sql_expr *source = expr->args[i] ? collation_source(expr->args[i]) : NULL;
+        if (source && source->collated) return source;
+        if (!found) found = source;
+    }
+    return found && found->collation == SQL_COLLATION_DEFAULT ? NULL : found;
+}
+
+static const struct sql_expr *collation_source(const struct sql_expr *expr) {
+    if (expr->collation != SQL_COLLATION_NONE) return expr;
+    bool has_collation = sql_collation_of(expr->type, SQL_COLLATION_NONE) != SQL_COLLATION_NONE;
+    bool inherits = has_collation && expr->kind != SQL_EXPR_SUBQUERY;
+    return inherits ? input_collation_source(expr) : NULL;
+}
+
+static enum sql_collation collation_from(const struct sql_expr *source) {
+    bool is_default = !source || (source->collated && source->collation == SQL_COLLATION_DEFAULT);
+    return is_default ? SQL_COLLATION_NONE : (enum sql_collation)source->collation;
+}
+
 enum sql_collation sql_expr_input_collation(const struct sql_expr *expr) {
-    enum sql_collation found = SQL_COLLATION_NONE;
-    for (uint32_t i = 0; i < expr->arg_count && found == SQL_COLLATION_NONE; i++)
-        if (expr->args[i] != NULL) found = sql_expr_collation(expr->args[i]);
-    return found == SQL_COLLATION_DEFAULT ? SQL_COLLATION_NONE : found;
+    return collation_from(input_collation_source(expr));
 }
 
 enum sql_collation sql_expr_collation(const struct sql_expr *expr) {
-    if (expr->collation != SQL_COLLATION_NONE) return (enum sql_collation)expr->collation;
-    bool has_collation = sql_collation_of(expr->type, SQL_COLLATION_NONE) != SQL_COLLATION_NONE;
-    bool inherits = has_collation && expr->kind != SQL_EXPR_SUBQUERY;
-    return inherits ? sql_expr_input_collation(expr) : SQL_COLLATION_NONE;
+    return collation_from(collation_source(expr));
 }
 
 static enum sql_type element_or_self(enum sql_type type) {
@@ -177,6 +198,52 @@ static bool prints_by_setting(const struct sql_expr *expr) {
     return false;
 }
 
+enum { OTHER_ZONE = 1, OTHER_DATE_ORDER = 2, OTHER_STYLES = 4, OTHER_OUTPUT = 8 };
+
+unsigned sql_changed_settings(const struct sql_clock *clock) {
+    if (!clock) return 0;
+    const struct time_zone *zone = clock->zone;
+    unsigned changed = 0;
+    if (zone && (zone->change_count > 0 || time_zone_at(zone, 0).east_seconds != 0))
+        changed |= OTHER_ZONE;
+    if (clock->date_order != SQL_DATE_MDY) changed |= OTHER_DATE_ORDER;
+    if (!sql_has_default_styles(clock)) changed |= OTHER_STYLES;
+    if (clock->rounds_floats || clock->escapes_bytea) changed |= OTHER_OUTPUT;
+    return changed;
+}
+
+/* extract(epoch FROM t) is the same in every time zone, although extract is not. */
+static bool extracts_epoch(const struct sql_expr *expr) {
+    if (expr->kind != SQL_EXPR_CALL ||
+        !sql_is_among(slice_of_string(expr->call.function->name), " extract date_part "))
+        return false;
+    const struct sql_expr *field = expr->args[0];
+    return field->kind == SQL_EXPR_CONST && !field->constant.is_null &&
+           slice_equal(field->constant.text, SLICE_LITERAL("epoch"));
+}
+
+static bool reads_zone(const struct sql_expr *expr) {
+    bool has_moment = element_or_self(expr->type) == SQL_TIMESTAMPTZ;
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        has_moment |= element_or_self(expr->args[i]->type) == SQL_TIMESTAMPTZ;
+    return has_moment && !sql_expr_node_may_be_stored(expr) && !extracts_epoch(expr);
+}
+
+static bool reads_date_order(const struct sql_expr *expr) {
+    enum sql_type to = element_or_self(expr->type);
+    return expr->kind == SQL_EXPR_CAST &&
+           sql_type_is_string(element_or_self(expr->args[0]->type)) &&
+           (to == SQL_DATE || to == SQL_TIMESTAMP || to == SQL_TIMESTAMPTZ);
+}
+
+bool sql_expr_node_reads_settings(const void *clock, const struct sql_expr *expr) {
+    unsigned changed = sql_changed_settings(clock);
+    return ((changed & OTHER_ZONE) && reads_zone(expr)) ||
+           ((changed & OTHER_DATE_ORDER) && reads_date_order(expr)) ||
+           ((changed & OTHER_STYLES) && sql_expr_node_follows_styles(expr)) ||
+           ((changed & OTHER_OUTPUT) && prints_by_setting(expr));
+}
+
 /* The same value in every evaluation: no columns, params, aggregates, volatile or stable calls. */
 static bool is_constant(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_COLUMN || expr->kind == SQL_EXPR_AGGREGATE) return false;
@@ -235,7 +302,8 @@ static bool same_node(const struct sql_expr *a, const struct sql_expr *b) {
         return a->subquery == b->subquery;
     case SQL_EXPR_CALL:
         if (a->call.function->schema) return b->call.function->schema; /* the last argument tells */
-        return a->call.function == b->call.function && a->call.zone_history == b->call.zone_history;
+        return a->call.function == b->call.function &&
+               a->call.zone_history == b->call.zone_history && sql_calls_agree(a, b);
     case SQL_EXPR_CAST:
         /* Whether it was written matters only to a text that is too long for the modifier. */
         return a->cast.cast == b->cast.cast &&

@@ -57,7 +57,8 @@ struct sql_expr {
     int position; /* 1-based character in the statement; 0: none */
     bool negated;
     bool styled;        /* bound under another DateStyle or IntervalStyle than indexes use */
-    uint16_t collation; /* bound: of a column, or a value of another query (enum sql_collation) */
+    bool collated;      /* COLLATE was written after it, and overrides the collations of columns */
+    uint16_t collation; /* bound: that one, or of a column or another query (enum sql_collation) */
     uint32_t domain;    /* bound: the OID of the domain that its values belong to; 0: none */
     uint32_t arg_count;
     struct sql_expr **args;
@@ -84,6 +85,7 @@ struct sql_expr {
              * bound to the call so that folding, indexes and ranges, which have no session, all
              * agree. */
             bool unicode;
+            bool uncorrected; /* it answers as release 0.11 did (sql_corrections.h) */
             /* AT TIME ZONE 'MSK' in a session. Indexes and ranges have no tz database and would use
              * today's offset, so this call is not folded, matched or pushed down. */
             bool zone_history;
@@ -140,7 +142,7 @@ struct sql_eval_context {
     struct arena *arena; /* results: text, digits; whoever consumes the batch resets it */
     /* what a function keeps in `arena` from row to row; NULL before the first */
     void *kept;
-    bool unicode;                /* of the call that is being evaluated */
+    bool unicode, uncorrected;   /* of the call that is being evaluated */
     const struct sql_batch *row; /* the one that sql_expr_eval_datum sees; may be NULL */
     /* For version(), current_database(), current_schema(), current_user. NULL: empty text. */
     const char *version, *database, *schema, *user;
@@ -210,8 +212,8 @@ bool sql_expr_is_volatile(const struct sql_expr *expr);
 bool sql_expr_node_is_immutable(const struct sql_expr *expr);
 /* The same for an index or a generated column, which may also use the names of objects. */
 bool sql_expr_node_may_be_stored(const struct sql_expr *expr);
-/* The collation that a bound expression, or its arguments, take from a column that was declared
- * with one; otherwise NONE. */
+/* The collation that a bound expression, or its arguments, take from COLLATE, or else from a
+ * column that was declared with one; otherwise NONE. */
 enum sql_collation sql_expr_collation(const struct sql_expr *expr);
 enum sql_collation sql_expr_input_collation(const struct sql_expr *expr);
 /* What is below casts that leave value and order as they are (varchar to text, int4 to int8): the
@@ -236,6 +238,11 @@ struct sql_expr *sql_expr_copy(struct arena *arena, const struct sql_expr *expr)
 struct sql_expr *sql_expr_fold(struct arena *arena, struct sql_expr *expr);
 /* Whether this node may convert a value to or from text according to DateStyle or IntervalStyle. */
 bool sql_expr_node_follows_styles(const struct sql_expr *expr);
+/* The settings of `clock`, which may be NULL, that differ from those with which indexes are
+ * computed; one bit each. */
+unsigned sql_changed_settings(const struct sql_clock *clock);
+/* Whether one of those settings may change this node's result. A test for sql_expr_find. */
+bool sql_expr_node_reads_settings(const void *clock, const struct sql_expr *expr);
 /* The data error, if folding has left the whole expression as it is because of one. */
 enum status sql_expr_check_folded(struct arena *arena, struct sql_expr *expr,
                                   struct sql_error *error) MUST_CHECK;

@@ -152,6 +152,7 @@ static enum status call_scalar(struct sql_expr_state *state, struct sql_evaluati
     struct pace *pace = arena_pace(evaluation->context->arena);
     evaluation->context->kept = NULL;
     evaluation->context->unicode = expr->call.unicode;
+    evaluation->context->uncorrected = expr->call.uncorrected;
     for (uint32_t i = 0; i < rows.count; i++) {
         uint32_t row = sql_selected(rows, i);
         uint64_t steps = 1; /* functions that do more than look at their arguments count it */

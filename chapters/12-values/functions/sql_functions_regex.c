@@ -28,9 +28,8 @@ static enum status begin(struct sql_eval_context *context, struct slice text, st
     if (kept == NULL || !slice_equal(kept->pattern, pattern) ||
         !slice_equal(kept->options, options)) {
         kept = context->kept = ARENA_NEW(context->arena, struct kept);
-        TRY(context->unicode
-                ? sql_regex_compile_unicode(context->arena, pattern, options, &kept->regex, error)
-                : sql_regex_compile(context->arena, pattern, options, &kept->regex, error));
+        struct sql_regex_rules rules = {context->unicode, context->uncorrected};
+        TRY(sql_regex_compile_with(context->arena, pattern, options, rules, &kept->regex, error));
         kept->pattern = pattern;
         kept->options = options;
     }
@@ -98,6 +97,8 @@ static enum status groups(const struct search *search, struct sql_datum *out) {
     struct arena *arena = search->context->arena;
     uint32_t count = sql_regex_groups(search->regex);
     const struct sql_span *spans = count > 0 ? search->match + 1 : search->match;
+    for (uint32_t group = 1; group <= count; group++)
+        TRY(sql_regex_check_group(search->regex, group, search->error));
     if (count == 0) count = 1;
     struct sql_datum *parts = ARENA_ARRAY(arena, struct sql_datum, count);
     for (uint32_t i = 0; i < count; i++) {
@@ -128,7 +129,10 @@ SCALAR(substring_match) {
     TRY(begin(context, args[0].text, args[1].text, SLICE_EMPTY, &search, error));
     TRY(next(&search));
     const struct sql_span *part = search.match;
-    if (part != NULL && sql_regex_groups(search.regex) > 0) part++;
+    if (part != NULL && sql_regex_groups(search.regex) > 0) {
+        TRY(sql_regex_check_group(search.regex, 1, error));
+        part++;
+    }
     out->is_null = part == NULL || part->start == SIZE_MAX;
     if (!out->is_null) out->text = text_of(&search, *part);
     return STATUS_OK;
@@ -257,7 +261,7 @@ static enum status nth_part(struct search *search, int64_t n, int64_t group,
     if (group == 1 && sql_regex_groups(search->regex) == 0) group = 0;
     if (search->match == NULL || group > sql_regex_groups(search->regex)) return STATUS_OK;
     if (search->match[group].start != SIZE_MAX) *out = &search->match[group];
-    return STATUS_OK;
+    return sql_regex_check_group(search->regex, (uint32_t)group, search->error);
 }
 
 SCALAR(regexp_instr) {
@@ -306,6 +310,7 @@ static enum status put_replacement(const struct search *search, struct slice wit
         if (what == '&' || (what >= '1' && what <= '9')) {
             bool there =
                 group <= sql_regex_groups(search->regex) && search->match[group].start != SIZE_MAX;
+            if (there) TRY(sql_regex_check_group(search->regex, group, search->error));
             if (there) buf_append_slice(out, text_of(search, search->match[group]));
             TRY(sql_text_may_grow(search->context->arena, out, search->error));
             i++;

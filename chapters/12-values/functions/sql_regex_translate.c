@@ -29,21 +29,28 @@ struct level {
     bool looks_around; /* it is a lookahead or lookbehind constraint */
     bool varies;       /* it has a quantifier or an alternative */
     size_t start;      /* where in `out` its parenthesis is */
+    uint32_t groups_before;
+    bool needs_text;   /* the alternative at hand cannot match the empty string */
+    bool may_be_empty; /* an earlier alternative can */
 };
 
 struct translation {
     struct slice rest;
     struct buf out;
+    struct sql_regex_rules rules;
     uint32_t flags;                     /* PCRE2's options */
     struct level levels[DEPTH_MAX + 1]; /* those that are open, by depth */
     enum preference pending;            /* of the last atom, unless a quantifier follows */
     struct buf preferences;             /* of each capturing group: an enum preference in a byte */
+    struct buf repeats_empty;           /* of each capturing group: a bool */
     uint32_t lookarounds;               /* that are open */
     bool in_choice;                     /* the outermost group at hand has alternatives */
     size_t choices_end; /* where in `out` the last such group ends; 0: there is none */
     bool refers_back;
     bool operand; /* something stands here that may be repeated */
     size_t atom;  /* where in `out` it begins, if it is one character or class; SIZE_MAX: a group */
+    bool atom_needs_text; /* it cannot match the empty string */
+    uint32_t complements; /* in the brackets at hand: a bit for each row of letter_classes */
     uint32_t depth, groups;
     uint32_t atoms_left; /* until the next callout */
     bool extracts_lookbehinds;
@@ -84,6 +91,13 @@ static bool replace(struct translation *t, const char *from, const char *to) {
     buf_append_string(&t->out, to);
     t->rest = slice_from(t->rest, strlen(from));
     return true;
+}
+
+/* Returns what has been translated from `start` on, and removes it from the output. */
+static const char *take_back(struct translation *t, size_t start) {
+    const char *text = arena_string(t->arena, slice_from(buf_slice(&t->out), start));
+    t->out.len = start;
+    return text;
 }
 
 static unsigned number(const struct translation *t, size_t *i) {
@@ -178,9 +192,120 @@ static bool unicode_class(struct translation *t, bool in_brackets) {
     return false;
 }
 
+/* The letters of PostgreSQL's C.UTF-8 are Unicode's alphabetic characters, which include vowel
+ * signs, and all digits but 0 to 9. PCRE2's own classes go by general category. A list of members
+ * ends with a property, so that a hyphen after it makes no range. */
+#define OTHER_DIGITS                                                                               \
+    "\\x{660}-\\x{669}\\x{6f0}-\\x{6f9}\\x{7c0}-\\x{7c9}\\x{966}-\\x{96f}\\x{9e6}-\\x{9ef}"        \
+    "\\x{a66}-\\x{a6f}\\x{ae6}-\\x{aef}\\x{b66}-\\x{b6f}\\x{be6}-\\x{bef}\\x{c66}-\\x{c6f}"        \
+    "\\x{ce6}-\\x{cef}\\x{d66}-\\x{d6f}\\x{de6}-\\x{def}\\x{e50}-\\x{e59}\\x{ed0}-\\x{ed9}"        \
+    "\\x{f20}-\\x{f29}\\x{1040}-\\x{1049}\\x{1090}-\\x{1099}\\x{17e0}-\\x{17e9}"                   \
+    "\\x{1810}-\\x{1819}\\x{1946}-\\x{194f}\\x{19d0}-\\x{19d9}\\x{1a80}-\\x{1a89}"                 \
+    "\\x{1a90}-\\x{1a99}\\x{1b50}-\\x{1b59}\\x{1bb0}-\\x{1bb9}\\x{1c40}-\\x{1c49}"                 \
+    "\\x{1c50}-\\x{1c59}\\x{a620}-\\x{a629}\\x{a8d0}-\\x{a8d9}\\x{a900}-\\x{a909}"                 \
+    "\\x{a9d0}-\\x{a9d9}\\x{a9f0}-\\x{a9f9}\\x{aa50}-\\x{aa59}\\x{abf0}-\\x{abf9}"                 \
+    "\\x{ff10}-\\x{ff19}\\x{104a0}-\\x{104a9}\\x{10d30}-\\x{10d39}\\x{11066}-\\x{1106f}"           \
+    "\\x{110f0}-\\x{110f9}\\x{11136}-\\x{1113f}\\x{111d0}-\\x{111d9}\\x{112f0}-\\x{112f9}"         \
+    "\\x{11450}-\\x{11459}\\x{114d0}-\\x{114d9}\\x{11650}-\\x{11659}\\x{116c0}-\\x{116c9}"         \
+    "\\x{11730}-\\x{11739}\\x{118e0}-\\x{118e9}\\x{11950}-\\x{11959}\\x{11c50}-\\x{11c59}"         \
+    "\\x{11d50}-\\x{11d59}\\x{11da0}-\\x{11da9}\\x{16a60}-\\x{16a69}\\x{16ac0}-\\x{16ac9}"         \
+    "\\x{16b50}-\\x{16b59}\\x{1d7ce}-\\x{1d7ff}\\x{1e140}-\\x{1e149}\\x{1e2f0}-\\x{1e2f9}"         \
+    "\\x{1e950}-\\x{1e959}\\x{1fbf0}-\\x{1fbf9}"
+#define ALPHA "\\p{Alphabetic}" OTHER_DIGITS "\\p{Cs}"
+#define ALNUM "\\p{Alphabetic}\\p{Nd}"
+#define WORD "\\p{Alphabetic}_\\p{Nd}"
+#define UNPRINTABLE "\\p{Cc}\\p{Cn}\\p{Zl}\\p{Zp}"
+
+static const struct {
+    const char *written, *members;
+    uint32_t flags;  /* that must be set */
+    bool complement; /* the class has all other characters */
+} letter_classes[] = {
+    {"\\w", WORD, 0, false},
+    {"\\W", WORD, 0, true},
+    {"[:word:]", WORD, 0, false},
+    {"[:alpha:]", ALPHA, 0, false},
+    {"[:alnum:]", ALNUM, 0, false},
+    {"[:upper:]", ALPHA, PCRE2_CASELESS, false},
+    {"[:lower:]", ALPHA, PCRE2_CASELESS, false},
+    {"[:upper:]", "\\p{Uppercase}\\p{Lt}", 0, false},
+    {"[:lower:]", "\\p{Lowercase}\\x{1c5}\\x{1c8}\\x{1cb}\\x{1f2}\\p{Cs}", 0, false},
+    {"[:punct:]", ALNUM SPACES UNPRINTABLE, 0, true},
+    {"[:graph:]", "\\p{Cc}" SPACES UNPRINTABLE, 0, true},
+    {"[:print:]", UNPRINTABLE, 0, true},
+    {"[:blank:]", "\\t \\p{Cs}", 0, false},
+};
+
+static bool has_unicode_letters(const struct translation *t) {
+    return t->rules.unicode && !t->rules.uncorrected;
+}
+
+/* Brackets cannot hold a complement. It is noted in t->complements, and leaves \p{Cs} there, which
+ * matches nothing. */
+static bool letter_class(struct translation *t, bool in_brackets) {
+    for (unsigned i = 0; has_unicode_letters(t) && i < ARRAY_LEN(letter_classes); i++) {
+        struct slice written = slice_of_string(letter_classes[i].written);
+        const char *members = letter_classes[i].members;
+        bool complement = letter_classes[i].complement;
+        if ((letter_classes[i].flags & ~t->flags) != 0 || !slice_has_prefix(t->rest, written))
+            continue;
+        if (in_brackets && complement) t->complements |= 1U << i;
+        if (in_brackets)
+            buf_append_string(&t->out, complement ? "\\p{Cs}" : members);
+        else
+            buf_printf(&t->out, "[%s%s]", complement ? "^" : "", members);
+        t->rest = slice_from(t->rest, written.len);
+        return true;
+    }
+    return false;
+}
+
+/* Adds the complements to the brackets that were just translated. */
+static void add_complements(struct translation *t, bool negated) {
+    const char *in_none = "";
+    for (unsigned i = 0; i < ARRAY_LEN(letter_classes); i++)
+        if (t->complements & 1U << i)
+            in_none = arena_printf(t->arena, "%s(?=[%s])", in_none, letter_classes[i].members);
+    const char *others = take_back(t, t->atom);
+    if (negated)
+        buf_printf(&t->out, "(?:%s%s)", in_none, others);
+    else
+        buf_printf(&t->out, "(?:%s%s|(?!%s)(?s:.))", in_none, others, in_none);
+    t->complements = 0;
+}
+
+#define WORD_START "(?<![" WORD "])(?=[" WORD "])"
+#define WORD_END "(?<=[" WORD "])(?![" WORD "])"
+
+/* PCRE2's \b goes by its own \w. */
+static bool word_boundary(struct translation *t) {
+    static const char *const boundaries[][2] = {
+        {"\\m", WORD_START},
+        {"\\M", WORD_END},
+        {"[[:<:]]", WORD_START},
+        {"[[:>:]]", WORD_END},
+        {"\\y", "(?:" WORD_START "|" WORD_END ")"},
+        {"\\Y", "(?!" WORD_START "|" WORD_END ")"},
+    };
+    for (size_t i = 0; has_unicode_letters(t) && i < ARRAY_LEN(boundaries); i++)
+        if (replace(t, boundaries[i][0], boundaries[i][1])) return true;
+    return false;
+}
+
+/* In the locale C only ASCII letters have a case, but PCRE2 folds all. */
+static void fold_only_ascii(struct translation *t) {
+    if (t->rules.unicode || t->rules.uncorrected || (t->flags & PCRE2_CASELESS) == 0) return;
+    const char *atom = take_back(t, t->atom);
+    if (sql_text_is_ascii(slice_of_string(atom)) && !strstr(atom, "\\x{"))
+        buf_append_string(&t->out, atom);
+    else
+        buf_printf(&t->out, "(?:(?=[[:ascii:]])%s|(?![[:ascii:]])(?-i:%s))", atom, atom);
+}
+
 static enum status escape(struct translation *t, bool in_brackets) {
     uint8_t c = at(t, 1);
     t->operand = true;
+    if (letter_class(t, in_brackets)) return STATUS_OK;
     if (unicode_class(t, in_brackets)) return STATUS_OK;
     if (c == 'x') return code_point(t, 0);
     if (c == 'u' || c == 'U') return code_point(t, c == 'u' ? 4 : 8);
@@ -208,7 +333,7 @@ static enum status class_name(struct translation *t) {
     if (kind != ':')
         return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "collating elements in regular expressions are not supported");
-    if (unicode_class(t, true)) return STATUS_OK;
+    if (letter_class(t, true) || unicode_class(t, true)) return STATUS_OK;
     size_t len = 2;
     while (is_letter(at(t, len)))
         len++;
@@ -223,7 +348,8 @@ static enum status brackets(struct translation *t) {
         return STATUS_OK;
     t->operand = true;
     copy(t, 1);
-    if (at(t, 0) == '^') {
+    bool negated = at(t, 0) == '^';
+    if (negated) {
         copy(t, 1);
         if ((t->flags & PCRE2_DOTALL) == 0) buf_append_string(&t->out, "\\n");
     }
@@ -241,19 +367,22 @@ static enum status brackets(struct translation *t) {
         }
     }
     copy(t, 1);
+    if (t->complements != 0) add_complements(t, negated);
     return STATUS_OK;
 }
 
 static enum status open_group(struct translation *t) {
     if (t->depth == DEPTH_MAX) return invalid(t, "parentheses are too deeply nested");
     struct level *level = &t->levels[++t->depth];
-    *level = (struct level){.preference = UNDECIDED, .start = t->out.len};
+    *level =
+        (struct level){.preference = UNDECIDED, .start = t->out.len, .groups_before = t->groups};
     t->operand = false;
     t->atoms_left = 0;
     if (at(t, 1) != '?') {
         if (t->lookarounds == 0) { /* within a constraint, parentheses do not capture */
             level->group = ++t->groups;
             buf_append_byte(&t->preferences, UNDECIDED);
+            buf_append_byte(&t->repeats_empty, false);
         }
         (void)replace(t, "(", level->group > 0 ? "(" : "(?:");
         return STATUS_OK;
@@ -293,36 +422,55 @@ static enum status close_group(struct translation *t) {
     t->operand = !level->looks_around;
     t->pending = level->looks_around ? UNDECIDED : level->preference;
     t->atom = SIZE_MAX;
+    t->atom_needs_text = t->operand && level->needs_text && !level->may_be_empty;
     t->levels[t->depth].varies |= level->varies;
     copy(t, 1);
     return level->varies ? extract_lookbehind(t, level->start) : STATUS_OK;
 }
 
-/* {m}, {m,}, {m,n}: its length. Where the count is fixed, nothing is preferred. */
-static enum status bound_length(struct translation *t, bool *fixed, size_t *len) {
-    enum { REPEAT_MAX = 255 };
+enum { REPEAT_MAX = 255 };
+
+struct repetition {
+    unsigned low, high;
+    bool fixed; /* written as {m}, so nothing is preferred */
+    size_t len; /* in the pattern */
+};
+
+/* {m}, {m,}, {m,n} */
+static enum status read_bound(struct translation *t, struct repetition *out) {
     size_t i = 1;
     unsigned low = number(t, &i);
     unsigned high = low;
-    *fixed = at(t, i) != ',';
-    if (!*fixed) {
+    bool fixed = at(t, i) != ',';
+    if (!fixed) {
         i++;
         high = at(t, i) == '}' ? REPEAT_MAX : number(t, &i);
     }
     if (at(t, i) == 0) return invalid(t, "braces {} not balanced");
     if (at(t, i) != '}' || low > high || high > REPEAT_MAX)
         return invalid(t, "invalid repetition count(s)");
-    *len = i + 1;
+    *out = (struct repetition){low, high, fixed, i + 1};
     return STATUS_OK;
 }
 
+/* Of the group that has just been closed, and those within it. */
+static void note_empty_iterations(struct translation *t) {
+    for (uint32_t i = t->levels[t->depth + 1].groups_before; i < t->groups; i++)
+        t->repeats_empty.data[i] = !t->rules.uncorrected;
+}
+
 static enum status quantifier(struct translation *t) {
-    bool fixed = false;
-    size_t len = 1;
+    struct repetition count = {
+        .low = at(t, 0) == '+' ? 1 : 0, .high = at(t, 0) == '?' ? 1 : REPEAT_MAX, .len = 1};
     if (!t->operand) return invalid(t, "quantifier operand invalid");
-    if (at(t, 0) == '{') TRY(bound_length(t, &fixed, &len));
+    if (at(t, 0) == '{') TRY(read_bound(t, &count));
+    size_t len = count.len;
     bool lazy = at(t, len) == '?';
-    if (!fixed) t->pending = lazy ? SHORTEST : LONGEST;
+    if (!count.fixed) t->pending = lazy ? SHORTEST : LONGEST;
+    /* PostgreSQL reads x+ as x*x, whose last iteration is empty, too. */
+    if (t->atom == SIZE_MAX && !t->atom_needs_text && count.low == 0 && count.high > 1 && !lazy)
+        note_empty_iterations(t);
+    if (count.low == 0) t->atom_needs_text = false;
     /* The DFA matcher counts what a+ repeats, and takes a state a number; of aa* it has one. */
     if (at(t, 0) == '+' && t->atom != SIZE_MAX) {
         struct buf atom = BUF_INIT;
@@ -345,6 +493,8 @@ static void plain(struct translation *t, uint8_t c) {
     if (c == '|') {
         t->levels[t->depth].preference = LONGEST;
         t->levels[t->depth].varies = true;
+        t->levels[t->depth].may_be_empty |= !t->levels[t->depth].needs_text;
+        t->levels[t->depth].needs_text = false;
         t->in_choice |= t->depth > 0;
         t->atoms_left = 0;
     }
@@ -373,12 +523,29 @@ static void end_atom(struct translation *t) {
     struct level *level = &t->levels[t->depth];
     if (level->preference == UNDECIDED) level->preference = t->pending;
     t->pending = UNDECIDED;
+    level->needs_text |= t->atom_needs_text;
+    t->atom_needs_text = false;
     bool ends_choice = t->depth == 0 && t->in_choice;
     if (t->atoms_left-- == 0 || ends_choice) put_callout(t, CALLOUT_STEP);
     t->atom = t->out.len;
     if (!ends_choice) return;
     t->in_choice = false;
     t->choices_end = t->out.len;
+}
+
+/* A character, a class, a constraint or a bar. */
+static enum status simple_item(struct translation *t, uint8_t c) {
+    if (word_boundary(t))
+        t->operand = false;
+    else if (c == '\\')
+        TRY(escape(t, false));
+    else if (c == '[')
+        TRY(brackets(t));
+    else
+        plain(t, c);
+    t->atom_needs_text = t->operand;
+    if (t->operand) fold_only_ascii(t);
+    return STATUS_OK;
 }
 
 static enum status translate(struct translation *t) {
@@ -389,16 +556,12 @@ static enum status translate(struct translation *t) {
         if (!repeats) end_atom(t);
         if (repeats)
             TRY(quantifier(t));
-        else if (c == '\\')
-            TRY(escape(t, false));
-        else if (c == '[')
-            TRY(brackets(t));
         else if (c == '(')
             TRY(open_group(t));
         else if (c == ')')
             TRY(close_group(t));
         else
-            plain(t, c);
+            TRY(simple_item(t, c));
     }
     end_atom(t);
     return t->depth == 0 ? STATUS_OK : invalid(t, "parentheses () not balanced");
@@ -410,6 +573,7 @@ static void translate_literal(struct translation *t) {
         end_atom(t);
         if (c < 0x80 && !is_letter(c) && !is_digit(c)) buf_append_byte(&t->out, '\\');
         copy(t, sql_utf8_offset(t->rest, 1));
+        fold_only_ascii(t);
     }
 }
 
@@ -472,20 +636,24 @@ static enum status director(struct translation *t) {
 static struct sql_regex_pattern result_of(const struct translation *t, struct arena *arena) {
     bool *shortest = ARENA_ARRAY(arena, bool, t->groups + 1);
     shortest[0] = t->levels[0].preference == SHORTEST;
-    for (size_t i = 0; i < t->preferences.len; i++)
+    bool *repeats_empty = ARENA_ARRAY(arena, bool, t->groups + 1);
+    for (size_t i = 0; i < t->groups; i++) {
         shortest[i + 1] = t->preferences.data[i] == SHORTEST;
+        repeats_empty[i + 1] = t->repeats_empty.data[i] != 0;
+    }
     return (struct sql_regex_pattern){
         .text = slice_of(arena_string(arena, buf_slice(&t->out)), t->out.len),
         .flags = t->flags & ~(uint32_t)(PCRE2_EXTENDED | PCRE2_LITERAL),
         .groups = t->groups,
         .shortest = shortest,
+        .repeats_empty = repeats_empty,
         .choices_end = t->choices_end,
         .refers_back = t->refers_back,
         .lookbehinds = t->lookbehinds,
         .lookbehind_count = t->lookbehind_count};
 }
 
-static enum status translate_whole(struct translation t, struct slice options, bool unicode,
+static enum status translate_whole(struct translation t, struct slice options,
                                    struct sql_regex_pattern *out) {
     enum status status = STATUS_OK;
     TRY(set_options(&t, options));
@@ -496,7 +664,7 @@ static enum status translate_whole(struct translation t, struct slice options, b
     if ((t.flags & PCRE2_LITERAL) != 0) {
         translate_literal(&t);
     } else {
-        if (unicode) t.flags |= PCRE2_UCP;
+        if (t.rules.unicode) t.flags |= PCRE2_UCP;
         /* ENDONLY would hold for lines, too, in the DFA matcher. */
         t.flags |= (t.flags & PCRE2_MULTILINE) != 0 ? PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY;
         status = translate(&t);
@@ -506,19 +674,21 @@ static enum status translate_whole(struct translation t, struct slice options, b
     if (status == STATUS_OK) *out = result_of(&t, t.arena);
     buf_deinit(&t.out);
     buf_deinit(&t.preferences);
+    buf_deinit(&t.repeats_empty);
     return status;
 }
 
 enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
-                                bool unicode, struct sql_regex_pattern *out,
+                                struct sql_regex_rules rules, struct sql_regex_pattern *out,
                                 struct sql_error *error) {
-    struct translation t = {.rest = pattern, .flags = PCRE2_DOTALL, .arena = arena, .error = error};
+    struct translation t = {
+        .rest = pattern, .rules = rules, .flags = PCRE2_DOTALL, .arena = arena, .error = error};
     if (pattern.len > PATTERN_BYTES_MAX) return invalid(&t, SQL_REGEX_TOO_COMPLEX);
     t.extracts_lookbehinds = true;
-    TRY(translate_whole(t, options, unicode, out));
+    TRY(translate_whole(t, options, out));
     if (out->lookbehind_count == 0) return STATUS_OK;
     struct sql_regex_pattern *in_one_piece = ARENA_NEW(arena, struct sql_regex_pattern);
     out->in_one_piece = in_one_piece;
     t.extracts_lookbehinds = false;
-    return translate_whole(t, options, unicode, in_one_piece);
+    return translate_whole(t, options, in_one_piece);
 }

@@ -5,8 +5,7 @@
 #ifndef CAIRN_SQL_REGEX_TRANSLATE_H
 #define CAIRN_SQL_REGEX_TRANSLATE_H
 
-#include "arena.h"
-#include "sql_error.h"
+#include "sql_regex.h"
 
 #define SQL_REGEX_TOO_COMPLEX "regular expression is too complex"
 
@@ -29,10 +28,11 @@ struct sql_regex_lookbehind {
 
 struct sql_regex_pattern {
     struct slice text;
-    uint32_t flags;       /* PCRE2's options */
-    uint32_t groups;      /* the number of capturing groups */
-    const bool *shortest; /* non-greedy? [0] is the whole pattern, the groups follow */
-    size_t choices_end;   /* where in `text` the last group with alternatives ends; 0: none has */
+    uint32_t flags;            /* PCRE2's options */
+    uint32_t groups;           /* the number of capturing groups */
+    const bool *shortest;      /* non-greedy? [0] is the whole pattern, the groups follow */
+    const bool *repeats_empty; /* likewise: it is in a loop that may end with an empty iteration */
+    size_t choices_end; /* where in `text` the last group with alternatives ends; 0: none has */
     bool refers_back;
     const struct sql_regex_lookbehind *lookbehinds;
     uint32_t lookbehind_count;
@@ -40,9 +40,9 @@ struct sql_regex_pattern {
     const struct sql_regex_pattern *in_one_piece;
 };
 
-/* Arguments and errors are those of sql_regex_compile. The result lives in `arena`. */
+/* Arguments and errors are those of sql_regex_compile_with. The result lives in `arena`. */
 enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
-                                bool unicode, struct sql_regex_pattern *out,
+                                struct sql_regex_rules rules, struct sql_regex_pattern *out,
                                 struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -12,7 +12,7 @@ struct parser {
     struct arena *arena;
     struct slice rest;
     uint32_t node_count, depth, filter_depth;
-    bool unicode;
+    struct sql_regex_rules rules;
     struct sql_error *error;
 };
 
@@ -299,9 +299,9 @@ static enum status parse_match(struct parser *parser, struct json_path_node **ou
     node->name = slice_of_string(flags);
     node->left = *out;
     *out = node;
-    return (parser->unicode ? sql_regex_compile_unicode : sql_regex_compile)(
-        parser->arena, node->literal->text, regex_options(parser->arena, flags), &node->regex,
-        parser->error);
+    return sql_regex_compile_with(parser->arena, node->literal->text,
+                                  regex_options(parser->arena, flags), parser->rules, &node->regex,
+                                  parser->error);
 }
 
 /* ---- binary operators ----------------------------------------------------------------------- */
@@ -336,12 +336,13 @@ static enum status parse_binary(struct parser *parser, enum json_path_kind kind,
 
 enum status json_path_parse(struct arena *arena, struct slice text, struct json_path *out,
                             struct sql_error *error) {
-    return json_path_parse_in_locale(arena, text, false, out, error);
+    return json_path_parse_in_locale(arena, text, (struct sql_regex_rules){0}, out, error);
 }
 
-enum status json_path_parse_in_locale(struct arena *arena, struct slice text, bool unicode,
-                                      struct json_path *out, struct sql_error *error) {
-    struct parser parser = {.arena = arena, .rest = text, .unicode = unicode, .error = error};
+enum status json_path_parse_in_locale(struct arena *arena, struct slice text,
+                                      struct sql_regex_rules rules, struct json_path *out,
+                                      struct sql_error *error) {
+    struct parser parser = {.arena = arena, .rest = text, .rules = rules, .error = error};
     if (peek(&parser) == 0) return sql_syntax_error(SQL_JSONPATH, text, error);
     out->strict = take_keyword(&parser, "strict");
     if (!out->strict) (void)take_keyword(&parser, "lax");

@@ -11,6 +11,7 @@
 #define CAIRN_SQL_JSON_PATH_H
 
 #include "sql_json.h"
+#include "sql_regex.h"
 
 /* Limits the number of nodes in a path, and thereby the recursion depth of code that walks it. */
 enum { JSON_PATH_NODES_MAX = 128 };
@@ -60,8 +61,9 @@ static inline bool json_path_is_predicate(const struct json_path_node *node) {
  * malformed regular expression. */
 enum status json_path_parse(struct arena *arena, struct slice text, struct json_path *out,
                             struct sql_error *error) MUST_CHECK;
-/* The same, but character classes in regular expressions extend beyond ASCII if `unicode`. */
-enum status json_path_parse_in_locale(struct arena *arena, struct slice text, bool unicode,
-                                      struct json_path *out, struct sql_error *error) MUST_CHECK;
+/* The same, with these rules for its regular expressions. */
+enum status json_path_parse_in_locale(struct arena *arena, struct slice text,
+                                      struct sql_regex_rules rules, struct json_path *out,
+                                      struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -55,17 +55,35 @@ static void add_arbiter(struct binder *binder, struct bound_conflict *out, uint3
     BIND_APPEND(binder, out->indexes, out->index_count, index);
 }
 
+struct target {
+    struct sql_expr **keys;
+    struct sql_expr *where; /* or NULL */
+};
+
+static enum status bind_targets_as(struct binder *binder, const struct ast_conflict *conflict,
+                                   bool corrected, struct target *out) {
+    bool of_statement = binder->build->uncorrected;
+    enum status status = STATUS_OK;
+    binder->build->uncorrected = !corrected;
+    out->keys = ARENA_ARRAY(binder->arena, struct sql_expr *, conflict->target.count);
+    for (size_t i = 0; i < conflict->target.count && status == STATUS_OK; i++)
+        status = bind_target(binder, conflict->target.items[i], &out->keys[i]);
+    if (status == STATUS_OK && conflict->target_where != NULL)
+        status = bind_target(binder, conflict->target_where, &out->where);
+    binder->build->uncorrected = of_statement;
+    return status;
+}
+
+/* The target is bound as each index was (sql_corrections.h), so that it names old ones too. */
 static enum status by_columns(struct binder *binder, const struct ast_conflict *conflict,
                               const struct sql_table *table, struct bound_conflict *out) {
-    uint32_t count = (uint32_t)conflict->target.count;
-    struct sql_expr **targets = ARENA_ARRAY(binder->arena, struct sql_expr *, count);
-    struct sql_expr *where = NULL;
-    for (uint32_t i = 0; i < count; i++)
-        TRY(bind_target(binder, conflict->target.items[i], &targets[i]));
-    if (conflict->target_where != NULL) TRY(bind_target(binder, conflict->target_where, &where));
+    struct target targets[2] = {0};
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
-        if (is_over(index, targets, count) && implies(where, index->bound_predicate))
+        struct target *target = &targets[index->corrected];
+        if (!target->keys) TRY(bind_targets_as(binder, conflict, index->corrected, target));
+        if (is_over(index, target->keys, (uint32_t)conflict->target.count) &&
+            implies(target->where, index->bound_predicate))
             add_arbiter(binder, out, i);
     }
     if (out->index_count > 0) return STATUS_OK;

@@ -181,7 +181,7 @@ struct stored_function {
     struct sql_function function;
     RoutineDescriptor routine;    /* with the actual types of this call */
     struct bound_column *columns; /* routine.n_columns of them */
-    bool refuses_index;           /* its body would call a stored function, and the call is new */
+    const char *refuses_index;    /* why a new index cannot have the call; NULL: it can */
 };
 /* sql_binder_signature.c: the parameter for each argument, or NULL if the routine cannot take
  * them. */
@@ -303,6 +303,8 @@ enum status bind_declared_type(struct binder *binder, const struct ast_type *typ
  * has anyway: `inherited`, or that of the type. 42804 for a type that has none. */
 enum status bind_collation(struct binder *binder, struct ast_collate collate, enum sql_type type,
                            enum sql_collation inherited, enum sql_collation *out) MUST_CHECK;
+/* COLLATE in an expression. It is ignored on a type that has no collation. */
+void bind_collate(const struct binder *binder, uint16_t collation, struct sql_expr *value);
 /* PostgreSQL's FigureColname: "?column?" if nothing better. */
 const char *bind_output_name(const struct ast_expr *expr);
 /* Where an expression's text starts: the leftmost position in it; 0 if there is none. */
@@ -484,6 +486,11 @@ enum status bind_column_type(struct binder *binder, const struct ast_column_def 
                              struct sql_table_column *column) MUST_CHECK;
 /* As sql_build_domain, and records the side effects of the checks. */
 enum status bind_domain(struct binder *binder, uint32_t domain, struct sql_expr **value) MUST_CHECK;
+/* Before a cast to a domain or its array, whose base type and modifier are `type`. As in
+ * PostgreSQL, an untyped parameter and the text of an array are read as input, so a value that is
+ * too long is an error (22001). The cast itself would truncate it. */
+enum status bind_domain_input(struct binder *binder, struct sql_typed type,
+                              struct sql_expr **value) MUST_CHECK;
 /* Converts a value to the column's type and domain. */
 enum status bind_column_value(struct binder *binder, const struct sql_table_column *column,
                               struct sql_expr *value, struct sql_expr **out) MUST_CHECK;

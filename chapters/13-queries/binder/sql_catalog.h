@@ -56,6 +56,7 @@ struct sql_table_column {
     const struct sql_datum *missing;
     /* AST_STORED: over the columns, by indexes into `columns` */
     const struct sql_expr *bound_value;
+    bool corrected; /* AST_STORED: it was created at feature level 8 (sql_corrections.h) */
     const struct sql_column_statistics *statistics; /* sql_statistics.h; NULL: never analyzed */
     struct sql_column_options options;
 };
@@ -65,6 +66,7 @@ struct sql_table_check {
     const char *name;
     const char *text;
     const struct sql_expr *bound;
+    bool corrected; /* it was created at feature level 8 (sql_corrections.h) */
     enum sql_schema_state state;
     bool not_valid;      /* rule 7 */
     const char *comment; /* NULL: none */
@@ -112,6 +114,7 @@ struct sql_index {
     bool primary;          /* while it is being added: it becomes the key of the rows */
     const char *predicate; /* of a partial index, in SQL; NULL: it has all rows */
     const struct sql_expr *bound_predicate;
+    bool corrected;    /* it was built at feature level 8 (sql_corrections.h) */
     uint32_t replaces; /* the id of the index that REINDEX rebuilds as this one; 0: none */
     enum sql_schema_state state;
     enum sql_index_method method;

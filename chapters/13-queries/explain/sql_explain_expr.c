@@ -44,6 +44,7 @@ static int arithmetic_precedence(const struct sql_expr *expr) {
 
 static bool needs_parentheses(const struct sql_expr *parent, const struct sql_expr *child,
                               bool is_left) {
+    if (child->collated) return parent->kind == SQL_EXPR_CAST || sql_expr_checked_domain(parent);
     if (child->kind == SQL_EXPR_CAST) /* from or to text, it counts as its argument */
         return (sql_type_is_string(child->type) || sql_type_is_string(child->args[0]->type)) &&
                is_compound(child->args[0]);
@@ -135,7 +136,7 @@ static void print_constant(const struct sql_expr *expr, enum explain_style style
 static void print_subscripts(const struct sql_expr *expr, const struct explain_scope *scope,
                              struct buf *out) {
     bool slice = expr->call.function->name[1] == ':';
-    bool enclosed = expr->args[0]->kind != SQL_EXPR_COLUMN;
+    bool enclosed = expr->args[0]->kind != SQL_EXPR_COLUMN || expr->args[0]->collated;
     if (enclosed) buf_append_byte(out, '(');
     explain_expr(expr->args[0], scope, out);
     if (enclosed) buf_append_byte(out, ')');
@@ -415,9 +416,8 @@ static void print_subquery(const struct sql_expr *expr, const struct explain_sco
     buf_append_byte(out, ')');
 }
 
-void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope, struct buf *out) {
-    bool enclosed = scope->style != EXPLAIN_PRETTY && is_compound(expr);
-    if (enclosed) buf_append_byte(out, '(');
+static void print_node(const struct sql_expr *expr, const struct explain_scope *scope,
+                       struct buf *out) {
     switch (expr->kind) {
     case SQL_EXPR_CONST:
         print_constant(expr, scope->style, out);
@@ -473,7 +473,19 @@ void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope
     case SQL_EXPR_WINDOW:
         break; /* the plan has columns for them */
     }
+}
+
+void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope, struct buf *out) {
+    bool collated = expr->collated && scope->style != EXPLAIN_PLAN;
+    bool pretty = scope->style == EXPLAIN_PRETTY;
+    bool enclosed = (collated || !pretty) && is_compound(expr);
+    if (collated && !pretty) buf_append_byte(out, '(');
+    if (enclosed) buf_append_byte(out, '(');
+    print_node(expr, scope, out);
     if (enclosed) buf_append_byte(out, ')');
+    if (collated)
+        buf_printf(out, " COLLATE \"%s\"%s",
+                   sql_collation_name((enum sql_collation)expr->collation), pretty ? "" : ")");
 }
 
 void explain_column(const struct sql_plan *plan, uint32_t index, bool qualify, struct buf *out) {

@@ -375,6 +375,11 @@ static void climb_cast(struct parser *parser, struct climb *state) {
     if (state->left != NULL) state->left->type = type;
 }
 
+static void climb_collate(struct parser *parser, struct climb *state) {
+    enum sql_collation collation = parser_collation(parser).collation;
+    if (state->left != NULL) state->left->collation = (uint16_t)collation;
+}
+
 /* One operator with what stands to its right. */
 static void climb_step(struct parser *parser, struct climb *state, enum precedence precedence) {
     enum precedence blocked = state->blocked;
@@ -410,7 +415,7 @@ static void climb_step(struct parser *parser, struct climb *state, enum preceden
         climb_at_time_zone(parser, state);
         return;
     case PRECEDENCE_COLLATE:
-        parser_collation(parser);
+        climb_collate(parser, state);
         return;
     default:
         break;

@@ -186,7 +186,9 @@ static struct ast_from *parenthesised(struct parser *parser, struct ast_select *
     parser_expect_self(parser, ')');
     parser_leave(parser);
     if (*query != NULL || parser_failed(parser) || !at_alias(parser)) return item;
-    return from_subquery(parser, select_all(parser, item), position);
+    struct ast_select *join = select_all(parser, item);
+    join->is_join = true;
+    return from_subquery(parser, join, position);
 }
 
 static struct ast_from *from_primary(struct parser *parser) {

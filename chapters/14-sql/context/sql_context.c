@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "feature_level.h"
 #include "mvcc_timestamp.h"
 #include "txn_deadlock.h"
 #include "txn_history.h"
@@ -35,6 +36,10 @@ void sql_statement_budget(const struct sql_context *context, struct budget *pare
     if (limit_bytes == 0) limit_bytes = context->server->options.memory_bytes / 4;
     budget_init(out, "statement", limit_bytes, parent);
     out->advice = "Ask for less at once, or raise statement_memory.";
+}
+
+bool sql_is_uncorrected(const struct sql_server *server) {
+    return !feature_enabled(server->options.features, FEATURE_LEVEL_8);
 }
 
 void sql_statement_go_on(struct sql_context *context) {

@@ -58,8 +58,9 @@ enum status alter_add_key(struct alter *alter, const struct sql_index *index) MU
 
 /* ---- sql_ddl_alter_job.c --------------------------------------------------------------------- */
 
-/* Can a job take the whole statement back? So it can if the statement only adds. */
-bool alter_may_be_online(const struct alter *alter);
+/* Sets ALTER_ONLINE if a job could take the whole statement back: it only adds, and calls no
+ * stored function that may write. */
+enum status alter_choose_mode(struct alter *alter) MUST_CHECK;
 /* Makes write-only what the table has gained since `before`, commits, and runs the job. */
 enum status alter_by_job(struct alter *alter, const struct sql_table *before) MUST_CHECK;
 

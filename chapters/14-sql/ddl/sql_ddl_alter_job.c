@@ -17,6 +17,8 @@
 #include "sql_catalog_store.h"
 #include "sql_ddl_alter.h"
 #include "sql_job.h"
+#include "sql_overload.h"
+#include "sql_parser.h"
 #include "sql_references.h"
 #include "sql_row_rules.h"
 #include "sql_row_writer.h"
@@ -74,30 +76,79 @@ static enum status show_columns(struct alter *alter, const struct sql_table *kno
 
 /* ---- the statement --------------------------------------------------------------------------- */
 
-static bool calls_stored_function(const struct ast_expr *node) {
-    return node->is_plain_call &&
-           (node->schema || !sql_function_exists(slice_of_string(node->name)));
+/* The stored functions that the statement's new defaults and checks may call. The expressions
+ * cannot be bound yet, so every overload of a name counts. */
+struct stored_calls {
+    struct sql_build *build;
+    bool any, any_writes;
+    struct sql_error *error;
+};
+
+/* VOLATILE is the default, so a function that runs no query often has it too. */
+static bool may_write(const struct sql_build *build, const RoutineDescriptor *routine) {
+    return routine->volatility == SQL_VOLATILE &&
+           (!routine->self_contained ||
+            sql_routine_prover(build->objects, routine, NULL, NULL) == SQL_EFFECTS_INTERLEAVED);
 }
 
-bool alter_may_be_online(const struct alter *alter) {
-    const struct ast_alter_table *statement = alter->ddl->statement->alter_table;
-    bool may_write = false;
+static enum status note_call(void *arg, const struct ast_expr *node) {
+    struct stored_calls *calls = arg;
+    const struct sql_overload_ops *overloads = calls->build->objects->overloads;
+    struct sql_overloads found;
+    if (!node->is_plain_call || !overloads) return STATUS_OK;
+    TRY(overloads->list(calls->build, node->schema, node->name, SQL_SEARCH_FRESH, &found,
+                        calls->error));
+    for (size_t i = 0; i < found.count; i++) {
+        calls->any = true;
+        calls->any_writes |= may_write(calls->build, found.items[i].descriptor->routines[0]);
+    }
+    return STATUS_OK;
+}
+
+/* A column without a default takes that of its domain. */
+static enum status note_default(struct stored_calls *calls, const struct ast_column_def *def) {
+    struct ast_expr *value = def->default_value;
+    struct sql_enum_key key = {.schema = def->type->schema, .name = def->type->name};
+    const struct sql_enum *type;
+    enum status status =
+        value ? STATUS_NOT_FOUND : sql_build_find_enum(calls->build, key, &type, calls->error);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    if (status == STATUS_OK && type->domain && type->domain->columns->default_text) {
+        struct slice text = slice_of_string(type->domain->columns->default_text);
+        TRY(sql_parse_expression(calls->build->arena, text, &value, calls->error));
+    }
+    return ast_expr_walk(value, note_call, calls);
+}
+
+static bool only_adds(const struct ast_alter_action *action) {
+    if (action->kind == AST_SET_NOT_NULL) return true;
+    if (action->kind != AST_ADD_COLUMN && action->kind != AST_ADD_CONSTRAINT) return false;
+    for (size_t c = 0; c < action->add->constraint_count; c++) {
+        const struct ast_constraint *constraint = &action->add->constraints[c];
+        if (constraint->kind == AST_PRIMARY_KEY) return false; /* rows move */
+        if (constraint->index != NULL) return false;           /* retract would drop the index */
+    }
+    return true;
+}
+
+enum status alter_choose_mode(struct alter *alter) {
+    struct ddl *ddl = alter->ddl;
+    const struct ast_alter_table *statement = ddl->statement->alter_table;
+    struct stored_calls calls = {.build = ddl_build(ddl), .error = ddl->error};
+    if (!ddl->alone || alter->table->kind != AST_TABLE) return STATUS_OK;
     for (size_t i = 0; i < statement->action_count; i++) {
         const struct ast_alter_action *action = &statement->actions[i];
+        if (!only_adds(action)) return STATUS_OK;
         if (action->kind == AST_SET_NOT_NULL) continue;
-        if (action->kind != AST_ADD_COLUMN && action->kind != AST_ADD_CONSTRAINT) return false;
-        if (action->kind == AST_ADD_COLUMN)
-            may_write |= ast_expr_any(action->add->columns->default_value, calls_stored_function);
-        for (size_t c = 0; c < action->add->constraint_count; c++) {
-            const struct ast_constraint *constraint = &action->add->constraints[c];
-            may_write |= ast_expr_any(constraint->check, calls_stored_function);
-            if (constraint->kind == AST_PRIMARY_KEY) return false; /* rows move */
-            if (constraint->index != NULL) return false; /* retract would drop the index */
-        }
+        if (action->kind == AST_ADD_COLUMN) TRY(note_default(&calls, action->add->columns));
+        for (size_t c = 0; c < action->add->constraint_count; c++)
+            TRY(ast_expr_walk(action->add->constraints[c].check, note_call, &calls));
     }
-    /* A function may write to an ON COMMIT table, which a job's commits would not empty. */
-    return alter->ddl->alone && alter->table->kind == AST_TABLE &&
-           (!may_write || alter->ddl->context->on_commit.count == 0);
+    /* A job cannot take back what a function has written, and its commits would not empty an
+     * ON COMMIT table. */
+    if (!calls.any_writes && (!calls.any || ddl->context->on_commit.count == 0))
+        alter->mode = ALTER_ONLINE;
+    return STATUS_OK;
 }
 
 enum status alter_by_job(struct alter *alter, const struct sql_table *before) {

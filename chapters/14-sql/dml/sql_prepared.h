@@ -35,6 +35,7 @@ struct sql_prepared {
      * this transaction, or if the statement is SQL_REBINDS. */
     bool bound_for_all;
     uint64_t settings_hash;            /* of those settings on which the binding depends */
+    unsigned changed_settings;         /* sql_changed_settings then; see sql_build.reads_settings */
     struct sql_expansions *expansions; /* as in struct sql_build */
     struct sql_variables *variables;   /* likewise */
     struct sql_build build;

@@ -9,6 +9,7 @@
 #include "row_codec.h"
 #include "rpc.h"
 #include "sql_binder.h"
+#include "sql_corrections.h"
 #include "sql_plan_properties.h"
 #include "sql_program.h"
 #include "sql_program.pb-c.h"
@@ -111,6 +112,7 @@ static enum status pack_kind(struct packer *packer, const struct sql_expr *expr,
         expr->kind == SQL_EXPR_NULLIF) {
         const struct sql_function *function = expr->call.function;
         wire->unicode = expr->call.unicode && function->scalar != NULL;
+        wire->corrected = !expr->call.uncorrected && sql_call_reads_letters(expr);
         name_function(packer, function->name, function->args, function->arg_count, function->result,
                       wire);
     }

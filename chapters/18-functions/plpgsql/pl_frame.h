@@ -143,6 +143,9 @@ void pl_free_plans(struct pl_function *function);
 /* Binds a query with the frame's variables, without running it. */
 enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct sql_build *build,
                     struct bound_statement **out) MUST_CHECK;
+/* Likewise for query->expr, without the catalog. The result is folded. */
+enum status pl_bind_expression(struct pl_frame *frame, const struct pl_query *query,
+                               struct sql_build *build, struct sql_expr **out) MUST_CHECK;
 /* Gives the variables their types, for binding. One without a declared type becomes an unassigned
  * record, which does not bind. False after an error. */
 bool pl_declare_all(struct pl_frame *frame);
@@ -151,6 +154,9 @@ bool pl_declare_all(struct pl_frame *frame);
 enum sql_effects pl_effects(struct pl_frame *frame);
 /* routine_may_be_overloaded, for all expressions of a self-contained function. */
 bool pl_may_call_overload(struct pl_frame *frame);
+
+/* pl_variation.c: sql_routine_varies, given the types of the frame's arguments. */
+bool pl_varies(struct pl_frame *frame, const struct sql_build *model);
 
 /* ---- errors: pl_raise.c ---------------------------------------------------------------------- */
 

@@ -28,9 +28,9 @@ struct pl_plan {
     uint32_t reference_count;
     struct sql_expr *expr; /* one of these two */
     struct sql_prepared *prepared;
-    uint32_t domain;               /* of the value of `expr` */
-    uint64_t epoch;                /* the context's, when it was made */
-    bool has_moment, may_overload; /* as of sql_build, for `expr` */
+    uint32_t domain;                            /* of the value of `expr` */
+    uint64_t epoch;                             /* the context's, when it was made */
+    bool has_moment, may_overload, uncorrected; /* as of sql_build, for `expr` */
 };
 
 /* ---- binding variables ----------------------------------------------------------------------- */
@@ -87,6 +87,8 @@ static enum status bind_variable(struct sql_variables *variables, struct sql_bui
         reference.field = place;
     }
     TRY(add_parameter(plan, build, reference, out));
+    if (!field && sql_collation_of((*out)->type, SQL_COLLATION_NONE) != SQL_COLLATION_NONE)
+        (*out)->collation = (uint16_t)variables->routine->collation;
     (*out)->domain =
         reference.field >= 0 ? value->shape.fields[reference.field].domain : value->domain;
     return STATUS_OK;
@@ -149,6 +151,11 @@ static enum status renew_labels(struct pl_frame *frame, const struct bound_state
 
 /* ---- plans ----------------------------------------------------------------------------------- */
 
+static struct sql_variables variables_of(const struct pl_program *program) {
+    return (struct sql_variables){program->conflict, bind_variable, list_fields,
+                                  program->routine->bound_body, program->routine};
+}
+
 static void free_plan(struct pl_plan *plan) {
     if (!plan) return;
     if (plan->prepared) sql_prepared_release(plan->prepared);
@@ -162,20 +169,32 @@ void pl_free_plans(struct pl_function *function) {
 }
 
 /* Without `objects`, binding fails for whatever needs the catalog. */
+static enum status bind_expression(struct pl_plan *plan, struct sql_build *build) {
+    const struct pl_program *program = &plan->frame->function->program;
+    struct sql_expr *expr;
+    build->enums = program->enums;
+    build->enum_count = (uint32_t)program->routine->n_enums;
+    build->variables = &plan->variables;
+    TRY(sql_bind_expression(build, plan->query->expr, &expr, plan->frame->error));
+    TRY(sql_build_output(build, expr, &expr, plan->frame->error));
+    plan->domain = expr->domain;
+    plan->expr = sql_expr_fold(build->arena, expr);
+    return STATUS_OK;
+}
+
+static bool is_uncorrected(const struct pl_frame *frame) {
+    return frame->function->program.routine->uncorrected ||
+           (frame->context && sql_is_uncorrected(frame->context->server));
+}
+
 static enum status bind_directly(struct pl_plan *plan) {
     struct pl_frame *frame = plan->frame;
-    const struct pl_program *program = &frame->function->program;
     struct sql_build build = {.arena = &plan->arena,
                               .clock = frame->eval.clock,
                               .unicode = frame->eval.unicode,
-                              .enums = program->enums,
-                              .enum_count = (uint32_t)program->routine->n_enums,
-                              .variables = &plan->variables};
-    struct sql_expr *expr;
-    TRY(sql_bind_expression(&build, plan->query->expr, &expr, frame->error));
-    TRY(sql_build_output(&build, expr, &expr, frame->error));
-    plan->domain = expr->domain;
-    plan->expr = sql_expr_fold(&plan->arena, expr);
+                              .uncorrected = is_uncorrected(frame)};
+    TRY(bind_expression(plan, &build));
+    plan->uncorrected = build.uncorrected;
     plan->has_moment = build.has_moment;
     plan->may_overload = build.may_overload;
     return STATUS_OK;
@@ -189,6 +208,7 @@ static bool needs_catalog(const struct pl_plan *plan, struct pl_frame *frame) {
 }
 
 static bool fits(const struct pl_plan *plan, const struct pl_frame *frame) {
+    if (plan->expr && plan->uncorrected != is_uncorrected(frame)) return false;
     /* PostgreSQL reads a body in SQL anew for each query. PL/pgSQL keeps its literals. */
     if (frame->context && !frame->function->program.routine->plpgsql &&
         (plan->prepared ? plan->prepared->build.has_moment : plan->has_moment) &&
@@ -231,9 +251,7 @@ static enum status take_plan(struct pl_frame *frame, const struct pl_query *quer
     }
     free_plan(plan);
     *out = plan = MEM_NEW(struct pl_plan);
-    plan->variables = (struct sql_variables){
-        frame->function->program.conflict, bind_variable, list_fields,
-        frame->function->program.routine->bound_body, frame->function->program.routine};
+    plan->variables = variables_of(&frame->function->program);
     plan->query = query;
     plan->epoch = frame->context ? frame->context->epoch : 0;
     plan->frame = frame;
@@ -261,6 +279,17 @@ enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct
     arena_init_from(&plan.arena, frame->scratch.budget);
     build->variables = &plan.variables;
     enum status status = sql_bind(build, &catalog, query->statement, out, frame->error);
+    build->variables = NULL;
+    arena_deinit(&plan.arena);
+    return status;
+}
+
+enum status pl_bind_expression(struct pl_frame *frame, const struct pl_query *query,
+                               struct sql_build *build, struct sql_expr **out) {
+    struct pl_plan plan = {variables_of(&frame->function->program), .query = query, .frame = frame};
+    arena_init_from(&plan.arena, frame->scratch.budget);
+    enum status status = bind_expression(&plan, build);
+    *out = plan.expr;
     build->variables = NULL;
     arena_deinit(&plan.arena);
     return status;

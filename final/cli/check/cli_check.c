@@ -30,6 +30,9 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
                              "index. To rebuild it, drop it, write pg_catalog. before that call in "
                              "the function's body,\n"
                              "and create the index again."),
+    [CHECK_INDEX_OUTDATED] = ("An index may have answers that feature level 8 has corrected. Until "
+                              "you REINDEX it, queries\n"
+                              "skip it, and a unique index compares the old answers."),
     [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};
 
 struct check_run {
@@ -70,7 +73,8 @@ static int print_verdict(const struct check_totals *totals) {
            in_mib(totals->size_bytes), totals->indexes, totals->indexes == 1 ? "" : "es",
            totals->index_keys);
     for (size_t kind = 0; kind < CHECK_FINDING_KINDS; kind++) {
-        if (kind != CHECK_INDEX_SKIPPED) findings += totals->findings[kind];
+        if (kind != CHECK_INDEX_SKIPPED && kind != CHECK_INDEX_OUTDATED)
+            findings += totals->findings[kind];
         if (totals->findings[kind] > 0) printf("\n%s\n", advice[kind]);
     }
     if (findings > totals->findings[CHECK_UNCHECKED]) return EXIT_DIFFERENCE;

@@ -13,7 +13,8 @@ enum check_finding {
     CHECK_REPLICA_DAMAGED,
     CHECK_INDEX_DIFFERS,
     CHECK_UNKNOWN_LABEL,
-    CHECK_INDEX_SKIPPED, /* by some queries; its entries are right */
+    CHECK_INDEX_SKIPPED,  /* by some queries; its entries are right */
+    CHECK_INDEX_OUTDATED, /* likewise; they have the answers of release 0.11 */
     CHECK_UNCHECKED,
     CHECK_FINDING_KINDS
 };

@@ -138,6 +138,10 @@ static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *inde
                      "%s: queries may skip it, because %s overloads a function that it calls",
                      describe(index, &walk->arena),
                      check_printable(slice_of_string(index->overload), &walk->arena));
+    if (index->outdated)
+        check_report(walk->check, CHECK_INDEX_OUTDATED,
+                     "%s: queries skip it, because it was built below feature level 8",
+                     describe(index, &walk->arena));
     struct buckets *buckets = MEM_NEW(struct buckets);
     enum status status = run_passes(walk, index, buckets, &error);
     mem_free(buckets);

@@ -55,6 +55,32 @@ def values_beyond_the_subset_or_the_limits_are_refused():
 
 
 @test
+def answers_that_would_differ_from_postgresql_are_refused():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        for pattern in "'^([^;]*;?)*$'", "'^(?:([^;]*);?){0,9}$'", "'^(a|;|)*$'":
+            for call in ("substring('a;' FROM {})", "regexp_match('a;', {})", r"regexp_replace('a;', {}, '\1')",
+                         "regexp_substr('a;', {}, 1, 1, '', 1)"):
+                fails("0A000", lambda: sql.query("SELECT " + call.format(pattern)), "repeated group")
+            equal([("t", "x")], sql.query(f"SELECT 'a;' ~ {pattern}, regexp_replace('a;', {pattern}, 'x')").rows)
+        equal([("b;", "", "")], sql.query("""SELECT substring('a;b;' FROM '^([^;]+;?)*$'),
+            substring('a;;' FROM '^(?:([^;]*);)*$'), substring('aa' FROM '(a*)+')""").rows)
+
+        sql.run("CREATE DOMAIN code AS varchar(3)")
+        for cast, value in ("code", "abcdef"), ("code[]", "{abcdef}"):
+            fails("22001", lambda: sql.query(f"SELECT $1::{cast}", value))
+
+        sql.run("CREATE TABLE a AS SELECT 1 AS id; CREATE TABLE b AS TABLE a")
+        for row in "to_json(j)", "json_agg(j.*)", "j::text", "(SELECT to_jsonb(j))":
+            query = f"SELECT {row} FROM (a JOIN b USING (id)) j"
+            sql.run(query)
+            for kind in "VIEW", "MATERIALIZED VIEW":
+                fails("0A000", lambda: sql.query(f"CREATE {kind} v AS {query}"), "row of a join")
+        sql.run("""CREATE VIEW v AS SELECT to_json(s), j.* FROM (SELECT * FROM a JOIN b USING (id)) s,
+            (a JOIN b USING (id)) j; ALTER TABLE a ADD secret int""")
+        equal([('{"id":1}', "1")], sql.query("TABLE v").rows)
+
+
+@test
 def password_hashes_leave_the_node_responsive_and_can_be_cancelled():
     """The statements would run for hours, so the observer's answers prove that it was served meanwhile."""
     with Cluster(nodes=1) as cluster, cluster[1].connect() as observer, ThreadPoolExecutor(3) as pool:

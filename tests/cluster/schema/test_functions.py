@@ -27,6 +27,51 @@ def only_a_session_in_utc_can_index_a_function_of_a_timestamptz():
         equal(session.query("SELECT id FROM events WHERE day_of(at) = '2020-01-01'").value, "1")
 
 
+@test
+def a_session_whose_settings_change_a_function_neither_creates_nor_uses_its_index():
+    changed_by = {"DateStyle = 'ISO, DMY'": {"parsed", "month_of", "returned", "hour_of"},
+                  "DateStyle = 'SQL, MDY'": {"printed", "returned"},
+                  "TimeZone = 'Asia/Tokyo'": {"hour_of"},
+                  "TimeZone = UTC": set()}
+    functions = {"parsed": "date RETURN t::date", "month_of": "int RETURN extract(month FROM t::date)",
+                 "returned": "date LANGUAGE plpgsql AS 'DECLARE d date := t; BEGIN RETURN d; END'",
+                 "printed": "text RETURN to_date(left(t, 10), 'MM/DD/YYYY')::text",
+                 "hour_of": "int RETURN extract(hour FROM t::timestamptz)", "size_of": "int RETURN length(t)"}
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("CREATE TABLE sale (day text); INSERT INTO sale VALUES ('01/02/2024 10:00+00')")
+        for name, rest in functions.items():
+            session.run(f"CREATE FUNCTION {name}(t text) RETURNS {rest.replace(' ', ' IMMUTABLE ', 1)}")
+            session.run(f"CREATE INDEX {name} ON sale ({name}(day)); SET enable_seqscan = off")
+            query = f"SELECT count(*) FROM sale WHERE {name}(day) = $1"
+            session.prepare(name, query)
+            for setting, changed in changed_by.items():
+                session.run(f"RESET DateStyle; RESET TimeZone; SET {setting}")
+                value = session.query(f"SELECT {name}('01/02/2024 10:00+00')").value
+                equal("1", session.execute(name, value).value, f"{name} with {setting}")
+                plan = str(session.query("EXPLAIN " + query.replace("$1", f"'{value}'")).rows)
+                equal(name not in changed, f"using {name} " in plan, f"{name} with {setting}")
+                if name in changed:
+                    fails("0A000", lambda: session.run(f"CREATE INDEX ON sale ({name}(day))"), "DateStyle")
+
+
+@test
+def a_failed_alter_table_keeps_nothing_that_its_functions_wrote():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE TABLE t AS SELECT generate_series(1, 5) AS id; CREATE TABLE audit (n int);
+            CREATE TABLE parent (id int PRIMARY KEY);
+            CREATE FUNCTION note() RETURNS int LANGUAGE sql AS 'INSERT INTO audit VALUES (1) RETURNING n';
+            CREATE FUNCTION abs(bool) RETURNS int RETURN note();
+            CREATE FUNCTION size() RETURNS int LANGUAGE sql AS 'SELECT abs(true)';
+            CREATE FUNCTION twice(n int) RETURNS int RETURN n * 2; CREATE DOMAIN noted int DEFAULT note()""")
+        for column in ("int DEFAULT note()", "int DEFAULT abs(true)", "int DEFAULT size()", "noted",
+                       "int DEFAULT 1 CHECK (p = note())"):
+            fails("23503", lambda: session.run(f"ALTER TABLE t ADD p {column} REFERENCES parent"))
+            equal("0", session.query("SELECT count(*) FROM audit").value, column)
+        equal([], session.query("SHOW JOBS").rows)
+        session.run("ALTER TABLE t ADD CHECK (twice(id) > 0)")
+        equal(1, len(session.query("SHOW JOBS").rows), "a function without a query leaves it online")
+
+
 def outdate(cluster, session):
     """The session's next write to `gate` makes its statement run again."""
     session.run("SELECT FROM gate")
@@ -145,7 +190,7 @@ def a_function_cannot_write_past_a_schema_change_or_a_bulk_load():
             CREATE FUNCTION wrapped() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN size(); END';
             CREATE FUNCTION lower(int) RETURNS int RETURN bump();
             CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'""")
-        fails("27000", lambda: session.run("ALTER TABLE t ADD w int DEFAULT bump()"))
+        fails("55006", lambda: session.run("ALTER TABLE t ADD w int DEFAULT bump()"))
         fails("0A000", lambda: session.run("CREATE TABLE loaded AS SELECT wrapped()"))
         fails("0A000", lambda: session.run(
             "CREATE TRIGGER skip AFTER UPDATE ON t FOR EACH ROW WHEN (lower(NEW.id) > 0) EXECUTE FUNCTION skip()"))

@@ -164,8 +164,8 @@ def no_statement_stores_a_rule_that_cannot_be_read_again():
 
 @test
 def texts_of_release_0_9_keep_their_arrays():
-    """These texts are stored without a cast, as that release stored them, and have its answers."""
-    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+    """These texts are stored without a cast, as that release stored them, and have its answers below level 8."""
+    with Cluster(nodes=1, flags=["--max-feature-level=7"]) as cluster, cluster[1].connect() as session:
         session.run("""CREATE TABLE t (net cidr CHECK (net <<= ANY ('{10,192.168}')), code char(2));
             CREATE VIEW v AS SELECT code FROM t WHERE net = ANY ('{10.1}');
             CREATE FUNCTION f(c char) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT c LIKE ANY ('{"ab "}')$$;
