@@ -56,6 +56,15 @@ static Cairn__KvScan request_of(struct listing *listing) {
     return scan;
 }
 
+/* A scan whose pages do not advance would never end. */
+static void turn_page(Cairn__KvScan *scan, const Cairn__KvScanReply *page) {
+    ProtobufCBinaryData *bound = scan->reverse ? &scan->end : &scan->start;
+    int order = slice_compare(rpc_slice(page->resume_key), rpc_slice(*bound));
+    if (page->more && bound->len > 0 && (scan->reverse ? order >= 0 : order <= 0))
+        fail_msg("The next page does not begin after this one.");
+    *bound = page->resume_key;
+}
+
 /* All pages; in the fixture's arena. *newest (may be NULL): the latest version that they name. */
 static const char *list(struct fixture *fixture, struct listing listing, hlc_timestamp *newest) {
     Cairn__KvScan scan = request_of(&listing);
@@ -70,7 +79,7 @@ static const char *list(struct fixture *fixture, struct listing listing, hlc_tim
             if (listing.page_rows == 0) buf_append_byte(&text, ';');
         }
         if (newest != NULL && page->newest > *newest) *newest = page->newest;
-        *(listing.reverse ? &scan.end : &scan.start) = page->resume_key;
+        turn_page(&scan, page);
         more = page->more;
     }
     const char *all = arena_string(&fixture->arena, buf_slice(&text));
@@ -362,7 +371,7 @@ static const char *look_up(struct fixture *fixture, Cairn__KvScan scan, hlc_time
             buf_append_slice(&text, rpc_slice(page->rows[i]->value));
         }
         if (page->newest > *newest) *newest = page->newest;
-        *(scan.reverse ? &scan.end : &scan.start) = page->resume_key;
+        turn_page(&scan, page);
         more = page->more;
     }
     Cairn__KvGet get = CAIRN__KV_GET__INIT;
