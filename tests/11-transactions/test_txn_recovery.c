@@ -4,6 +4,7 @@
 #include "heap_size.h"
 #include "leader_internal.h"
 #include "range_kv.h"
+#include "txn_coordinator.h"
 #include "txn_internal.h"
 #include "txn_round.h"
 #include "txn_stage.h"
@@ -90,7 +91,12 @@ TEST("3.2", 2, what_all_have_prepared_is_committed_though_its_gateway_is_dead) {
 
 TEST("3.2", 2, what_one_range_has_not_heard_of_is_aborted) {
     open_two_ranges(true);
+    spoil_network(MESSAGE_ARRIVES, 0);
     gets_prepared(&from);
+    stage_pass_ms(5000);
+    if (network.decisions == 0)
+        fail_msg("The gateway of a transfer crashed between its two PREPAREs, so a PROBE gets a "
+                 "no.\nThe range that took over sends no DECIDE. An abort must be announced too.");
     expect_read("100", "apple", "The gateway of a transfer crashed between its two PREPAREs");
     stage_close();
 }
@@ -192,6 +198,26 @@ static void ask_at_the_deadline(void *txn) {
 TEST("3.3", 4, a_gateway_probes_at_least_once) {
     open_two_ranges(false);
     node_spawn(&stage, ask_at_the_deadline, begins());
+    node_run(&stage);
+    stage_close();
+}
+
+static void ask_once(void *txn) {
+    struct slice names[] = {SLICE_LITERAL("apple"), SLICE_LITERAL("pear")};
+    struct txn_patience patience = txn_patience(txn);
+    struct coordinator gateway = coordinator_of_gateway(txn, from.id, &patience);
+    gateway.participants = names;
+    gateway.participant_count = ARRAY_LEN(names);
+    two_phase_keep_asking(&gateway);
+    coordinator_deinit(&gateway);
+    if (patience.failures > 0)
+        fail_msg("The first PROBE settles the outcome, but the gateway pauses, so its client waits "
+                 "for nothing. It may pause only between two PROBEs.");
+}
+
+TEST("3.3", 0, a_gateway_does_not_pause_once_it_knows_the_outcome) {
+    open_two_ranges(false);
+    node_spawn(&stage, ask_once, begins());
     node_run(&stage);
     stage_close();
 }

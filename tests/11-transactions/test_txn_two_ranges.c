@@ -161,7 +161,7 @@ TEST("2.2", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
     somebody_writes("apple", NULL);
     expect_answer(OUTCOME(KEY_EXISTS), sends_prepare(&insert),
                   "A range has voted no because \"apple\" exists. The key is deleted, and a "
-                  "duplicate of the PREPARE arrives");
+                  "duplicate of the PREPARE arrives, which must find that no in the log");
     stage_close();
 }
 
