@@ -422,7 +422,7 @@ TEST("3", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
     replica_turn_raft(witness.bench.set);
     bench_turn_apply(&witness.bench);
     if (witness.applied_index > 1)
-        fail_msg("Entry 2 is committed, but was applied before this node had synced it. A crash "
+        fail_msg("Entry 2 is committed, but is applied before it is durable here. A crash "
                  "could leave the engine ahead of the log.");
     bench_close(&witness.bench);
 }
