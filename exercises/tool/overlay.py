@@ -31,8 +31,8 @@ from source_file import encode
 CHECK = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 # A program that may lie anywhere is put by some kernels where the checker has its own memory (as in the Makefile).
 CHECKED_LINK = [*CHECK, *(["-no-pie"] if sys.platform == "linux" else [])]
-CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", "-DARENA_REDZONE_BYTES=16", *CHECK]
-DEBUG_FLAGS = ["-O0", "-fno-inline"]
+CHECKED_FLAGS = ["-O1", "-g", "-fno-omit-frame-pointer", "-DARENA_REDZONE_BYTES=16", *CHECK]
+DEBUG_FLAGS = ["-O0", "-g", "-fno-inline"]
 OBJECTS = f"{BUILD}/exercise/objects"
 CORES = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 CORES = min(CORES, int(os.environ.get("CAIRN_CORES_MAX", CORES)))  # an autograder has memory for one test at a time
