@@ -29,14 +29,18 @@ def only_a_session_in_utc_can_index_a_function_of_a_timestamptz():
 
 @test
 def a_session_whose_settings_change_a_function_neither_creates_nor_uses_its_index():
-    changed_by = {"DateStyle = 'ISO, DMY'": {"parsed", "month_of", "returned", "hour_of"},
-                  "DateStyle = 'SQL, MDY'": {"printed", "returned"},
-                  "TimeZone = 'Asia/Tokyo'": {"hour_of"},
+    changed_by = {"DateStyle = 'ISO, DMY'": {"parsed", "month_of", "returned", "hour_of", "midnight", "period"},
+                  "DateStyle = 'SQL, MDY'": {"printed", "returned", "period"},
+                  "TimeZone = 'Asia/Tokyo'": {"hour_of", "midnight"},
                   "TimeZone = UTC": set()}
     functions = {"parsed": "date RETURN t::date", "month_of": "int RETURN extract(month FROM t::date)",
                  "returned": "date LANGUAGE plpgsql AS 'DECLARE d date := t; BEGIN RETURN d; END'",
                  "printed": "text RETURN to_date(left(t, 10), 'MM/DD/YYYY')::text",
-                 "hour_of": "int RETURN extract(hour FROM t::timestamptz)", "size_of": "int RETURN length(t)"}
+                 "hour_of": "int RETURN extract(hour FROM t::timestamptz)", "size_of": "int RETURN length(t)",
+                 "period": "text RETURN to_char(date_trunc('month', t::date), 'YYYY-MM')",
+                 "midnight": "bigint RETURN extract(epoch FROM date_trunc('day', t::date))",
+                 "cased": """int LANGUAGE plpgsql AS 'BEGIN CASE length(t) WHEN 0 THEN RETURN 0; ELSE RETURN t::int;
+                     END CASE; EXCEPTION WHEN others THEN RETURN length(SQLERRM); END'"""}
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
         session.run("CREATE TABLE sale (day text); INSERT INTO sale VALUES ('01/02/2024 10:00+00')")
         for name, rest in functions.items():
