@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stddef.h>
 
+#include "latch_list.h"
 #include "latch_watch.h"
 
 void latches_init(struct latches *latches) { *latches = (struct latches){NULL, 0, 0, 0}; }
@@ -106,11 +107,16 @@ static struct latch *removed(struct latch *node, const struct latch *latch) {
 
 /* ---- conflicts ------------------------------------------------------------------------------ */
 
+bool latches_overlap(const struct latch *a, const struct latch *b) {
+    if (!span_overlaps(&a->span, &b->span)) return false;
+    return (a->key_count == 0 && b->key_count == 0) || latch_lists_overlap(a, b);
+}
+
 /* Whether the two may not be granted at the same time. */
 static bool conflicts(const struct latch *a, const struct latch *b) {
     if (a->guard == b->guard) return false;
     if (a->access == SPAN_READ && b->access == SPAN_READ) return false;
-    return span_overlaps(&a->span, &b->span);
+    return latches_overlap(a, b);
 }
 
 /* True if nothing at or below the node can conflict: all is empty, ends before, or only reads,

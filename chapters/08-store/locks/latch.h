@@ -27,6 +27,8 @@ struct latch_guard;
 struct latch {
     struct span span;
     enum span_access access;
+    uint32_t key_count; /* not 0: it holds only these keys of the span (latch_list.h) */
+    const struct slice *keys;
     /* the manager's: a node of a treap ordered by start, which knows the furthest end below it, and
      * whether anything below it writes */
     struct latch_guard *guard;
@@ -66,6 +68,9 @@ struct latches {
 };
 
 void latches_init(struct latches *latches);
+
+/* True if some key may lie in both. */
+bool latches_overlap(const struct latch *a, const struct latch *b);
 
 /* True: granted. False: it waits, and `granted` will be called. */
 bool latches_acquire(struct latches *latches, struct latch_guard *guard);

@@ -16,7 +16,7 @@ static struct latch_guard *find_write(const struct latch *node, const struct spa
     struct latch_guard *found = find_write(node->left, span, at);
     if (found != NULL || span_is_before(span, &node->span)) return found;
     if (node->access == SPAN_WRITE && may_come_below(node->guard, at) &&
-        span_overlaps(&node->span, span))
+        latches_overlap(node, &(struct latch){.span = *span}))
         return node->guard;
     return find_write(node->right, span, at);
 }

@@ -176,12 +176,15 @@ static bool is_for_extension(const struct store *store, uint32_t command_id) {
     return store->extension != NULL && store->extension->command_id == command_id;
 }
 
+/* A latch on a whole range, as of a split, may include the reserved span. */
 static enum status check_not_reserved(struct operation *operation) {
+    const struct store_extension *extension = operation->store->extension;
+    if (extension == NULL) return STATUS_OK;
+    const struct latch reserved = {.span = extension->reserved};
     for (size_t i = 0; i < operation->guard.count; i++) {
         const struct latch *latch = &operation->guard.latches[i];
-        if (latch->access == SPAN_WRITE && latch->span.point &&
-            latch->span.space == STORE_SPACE_DATA &&
-            store_reserved_span(operation->store, latch->span.start) != NULL)
+        if (latch->access == SPAN_WRITE && (latch->span.point || latch->key_count > 0) &&
+            latches_overlap(latch, &reserved))
             return error_set(&operation->error, STATUS_INVALID, "the key is in a reserved span");
     }
     return STATUS_OK;

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "latch_list.h"
 #include "mem.h"
 #include "store_internal.h"
 
@@ -60,12 +61,8 @@ void store_hold(struct store *store, struct txn_id txn, hlc_timestamp above, uin
     arena_init(&held->arena, 0);
     held->latches = held->guard.latches = mem_zalloc(count * sizeof *held->latches);
     held->guard.count = count;
-    for (size_t i = 0; i < count; i++) {
-        struct span span = spans[i].span;
-        span.start = arena_dup_slice(&held->arena, span.start);
-        span.end = arena_dup_slice(&held->arena, span.end);
-        held->guard.latches[i] = (struct latch){.span = span, .access = spans[i].access};
-    }
+    for (size_t i = 0; i < count; i++)
+        held->guard.latches[i] = latch_copy(&spans[i], &held->arena);
     held->guard.granted = ignore_grant;
     held->guard.above = above;
     held->guard.rank = rank;

@@ -1,4 +1,4 @@
-/* leader_batch.c - one latch and one absence check for a sorted batch of writes. */
+/* leader_batch.c - one absence check for a sorted batch of writes. */
 #include "leader_batch.h"
 
 #include "mvcc_commands.h"
@@ -7,7 +7,9 @@
 /* For fewer keys, point lookups with Bloom filters are cheaper than opening a scan. */
 enum { BATCH_KEYS_MIN = 16 };
 
-bool leader_batch_next(const Cairn__TxnCommit *part, size_t *position, Cairn__TxnCommit *batch) {
+/* Sets *batch to a copy of `part` that has no reads, and only the writes of the batch at *position.
+ * Advances *position, which starts at 0. False at the end. An ordinary commit is a single batch. */
+static bool next_batch(const Cairn__TxnCommit *part, size_t *position, Cairn__TxnCommit *batch) {
     size_t first = *position;
     if (first == part->n_writes) return false;
     struct slice prefix = rpc_slice(part->writes[first]->key);
@@ -32,20 +34,10 @@ static struct span batch_span(const Cairn__TxnCommit *batch, struct arena *arena
                       mvcc_resume_key(arena, false, last));
 }
 
-bool leader_batch_latch(struct evaluation *evaluation, const Cairn__TxnCommit *batch) {
-    if (!is_bulk(batch)) return false;
-    /* The store recognizes a write to a reserved key by its point latch. */
-    for (size_t i = 0; i < batch->n_writes; i++)
-        if (store_reserved_span(evaluation_store(evaluation), rpc_slice(batch->writes[i]->key)))
-            return false;
-    struct span span = batch_span(batch, evaluation->arena);
-    if (evaluation_write_under_way(evaluation, &span)) return false;
-    declaration_add(evaluation, span, SPAN_WRITE);
-    return true;
-}
-
-enum status leader_batch_is_absent(struct evaluation *evaluation, const Cairn__TxnCommit *batch,
-                                   bool *absent, struct error *error) {
+/* Sets *absent if it can show, with at most one seek, that none of the batch's must_be_absent keys
+ * exists. */
+static enum status prove_absent(struct evaluation *evaluation, const Cairn__TxnCommit *batch,
+                                bool *absent, struct error *error) {
     *absent = true;
     for (size_t i = 0; i < batch->n_writes && *absent; i++)
         *absent = !batch->writes[i]->must_be_absent;
@@ -60,27 +52,14 @@ enum status leader_batch_is_absent(struct evaluation *evaluation, const Cairn__T
     return status;
 }
 
-void leader_latch_by_batch(struct evaluation *evaluation, const Cairn__TxnCommit *part,
-                           leader_key_latcher *latch_keys) {
-    Cairn__TxnCommit reads = *part, batch;
-    if (part->batch_prefix_bytes == 0) {
-        latch_keys(evaluation, part);
-        return;
-    }
-    reads.n_writes = 0;
-    latch_keys(evaluation, &reads);
-    for (size_t position = 0; leader_batch_next(part, &position, &batch);)
-        if (!leader_batch_latch(evaluation, &batch)) latch_keys(evaluation, &batch);
-}
-
 enum status leader_check_by_batch(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                   leader_key_checker *check_absent, Cairn__TxnCommitReply *reply,
                                   struct error *error) {
     Cairn__TxnCommit batch;
     for (size_t position = 0; reply->outcome == CAIRN__TXN_OUTCOME__TXN_COMMITTED &&
-                              leader_batch_next(part, &position, &batch);) {
+                              next_batch(part, &position, &batch);) {
         bool absent;
-        TRY(leader_batch_is_absent(evaluation, &batch, &absent, error));
+        TRY(prove_absent(evaluation, &batch, &absent, error));
         if (!absent) TRY(check_absent(evaluation, &batch, reply, error));
     }
     return STATUS_OK;

@@ -5,8 +5,8 @@
 #include "txn.h"
 
 /* At commit, writes whose keys share their first `prefix_bytes` form one sorted batch in each range
- * (leader_batch.h). That is much cheaper, but other transactions may have to wait for keys that lie
- * between those written. Never suspends. */
+ * (leader_batch.h). That makes it much cheaper to check that new keys are absent, if no other keys
+ * lie between them. Never suspends. */
 void txn_use_batches(struct txn *txn, uint32_t prefix_bytes);
 
 /* The commit validates [start, end), or one key, as if the transaction had read it at its read

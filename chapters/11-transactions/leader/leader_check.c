@@ -15,7 +15,9 @@ static enum status check_latched(const struct latch_guard *guard, struct span sp
         const struct latch *latch = &guard->latches[i];
         if ((latch->access == SPAN_WRITE || access == SPAN_READ) &&
             span_compare_start(&latch->span, &span) <= 0 &&
-            span_compare_end(&latch->span, &span) >= 0)
+            span_compare_end(&latch->span, &span) >= 0 &&
+            (latch->key_count == 0 ||
+             (span.point && latches_overlap(latch, &(struct latch){.span = span}))))
             return STATUS_OK;
     }
     return BROKEN("a prepared transaction %s %s\"%.*s\", but the leader holds no latch that covers "

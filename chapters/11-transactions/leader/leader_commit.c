@@ -31,7 +31,7 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
     TRY(leader_check_participant(rpc_slice(part->participant), error));
     evaluation->needs_ticket = true;
     leader_declare_record(evaluation, leader_txn_id(part->commit_id), rpc_slice(part->participant));
-    leader_latch_by_batch(evaluation, part, latch_keys);
+    latch_keys(evaluation, part);
     TRY(leader_declare_predicates(evaluation, part, error));
     return leader_fences_declare(evaluation, part, error);
 }

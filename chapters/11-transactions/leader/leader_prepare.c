@@ -4,6 +4,7 @@
  * coordinator that must survive: the outcome depends on the ranges' records alone. When all have
  * prepared it, the transaction is committed, at the largest of their tickets; when one has refused
  * it, it is aborted. So whoever finds a prepared transaction can ask the others and finish it. */
+#include "latch_list.h"
 #include "leader_internal.h"
 #include "mem.h"
 #include "store_takeover.h"
@@ -217,19 +218,22 @@ enum status leader_undecided_evaluate(struct evaluation *evaluation, struct erro
 
 /* ---- a new leader --------------------------------------------------------------------------- */
 
-/* Returns the number of its latches. */
+/* Returns the number of keys and spans that it latches. */
 static size_t restore(struct leader_commands *commands, const Cairn__TxnCommit *part,
                       hlc_timestamp ticket, struct arena *arena) {
     size_t count = leader_fence_latch_count(part);
     struct latch *latches = ARENA_ARRAY(
         arena, struct latch, count + part->n_reads + part->n_writes + part->n_predicates);
     leader_fence_latches(commands, part, arena, latches);
+    size_t fences = count;
     count += leader_latches_of(part, latches + count);
     for (size_t i = 0; i < part->n_predicates; i++)
         latches[count++] =
             (struct latch){.span = leader_span_of(part->predicates[i]->span), .access = SPAN_READ};
+    size_t folded =
+        latches_fold(commands->mvcc->fences.env, latches + fences, count - fences, arena);
     store_hold(commands->mvcc->store, leader_id_of_part(part), ticket - 1, part->rank, latches,
-               count);
+               fences + folded);
     return count;
 }
 

@@ -74,6 +74,37 @@ TEST("1", 0, one_latch_protects_a_batch_up_to_its_last_key) {
     run_on_two_ranges(load_beside_insert);
 }
 
+static void load_around_reserved_span(void *arg) {
+    struct store_extension *extension = arg;
+    struct txn *txn = node_begin(&node);
+    txn_use_batches(txn, 1);
+    for (int i = 0; i < 100; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof key, "a%03d", i);
+        assert_ok(put(txn, key, "new"), NULL);
+    }
+    assert_status(STATUS_INVALID, txn_commit(txn, NULL));
+    txn_free(txn);
+    extension->reserved.end = SLICE_LITERAL("a052");
+    assert_status(STATUS_OK, load("a", ""));
+}
+
+static void ignore_change(struct store_extension *self, bool leads) { (void)self, (void)leads; }
+static void keep_extension(struct store_extension *self) { (void)self; }
+
+TEST("1", 0, a_list_of_keys_may_surround_a_reserved_span_but_not_write_to_it) {
+    struct store_extension extension = {
+        .reserved = span_range(STORE_SPACE_DATA, SLICE_LITERAL("a051"), SLICE_LITERAL("a055")),
+        .command_id = UINT32_MAX,
+        .on_change = ignore_change,
+        .free = keep_extension};
+    node_start(&node, &(struct node_options){0});
+    store_extend(node.ranges[0].mvcc.store, &extension);
+    node_spawn(&node, load_around_reserved_span, &extension);
+    node_run(&node);
+    node_stop(&node);
+}
+
 static void clear_b(void *arg) {
     char value[SCAN_TEXT_MAX];
     struct buf start = BUF_INIT;
