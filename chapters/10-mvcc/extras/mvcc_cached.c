@@ -147,11 +147,12 @@ bool mvcc_cached_scan(const struct evaluation *evaluation, struct mvcc_store *mv
     return true;
 }
 
-enum status mvcc_cached_read(struct mvcc_points *points, const struct row_shelf *shelf,
-                             const struct recent_writes *recent, struct slice key,
-                             hlc_timestamp timestamp, struct mvcc_version *out,
+enum status mvcc_cached_read(struct mvcc_points *points, struct mvcc_walk *walk,
+                             const struct row_shelf *shelf, const struct recent_writes *recent,
+                             struct slice key, hlc_timestamp timestamp, struct mvcc_version *out,
                              struct error *error) {
     if (shelf && mvcc_cached_get(shelf, key, timestamp, out)) return STATUS_OK;
+    if (mvcc_walk_read(walk, key, timestamp, out)) return STATUS_OK;
     hlc_timestamp newest = recent ? recent_writes_newest(recent, key) : 0;
     if (newest != 0 && newest <= timestamp) {
         enum status status = mvcc_points_get(points, key, newest, out, error);

@@ -10,6 +10,7 @@
 
 #include "kv.pb-c.h"
 #include "mvcc.h"
+#include "mvcc_walk.h"
 #include "recent_writes.h"
 #include "row_cache.h"
 
@@ -29,11 +30,11 @@ bool mvcc_cached_get(const struct row_shelf *shelf, struct slice key, hlc_timest
 bool mvcc_cached_scan(const struct evaluation *evaluation, struct mvcc_store *mvcc,
                       const Cairn__KvScan *request, Cairn__KvScanReply *reply);
 
-/* As mvcc_points_read, but tries the row cache first, and then the version that `recent` knows to
- * be the newest. Either cache may be NULL. */
-enum status mvcc_cached_read(struct mvcc_points *points, const struct row_shelf *shelf,
-                             const struct recent_writes *recent, struct slice key,
-                             hlc_timestamp timestamp, struct mvcc_version *out,
+/* As mvcc_points_read, but tries the row cache first, then the walk, and then the version that
+ * `recent` knows to be the newest. Either cache may be NULL. */
+enum status mvcc_cached_read(struct mvcc_points *points, struct mvcc_walk *walk,
+                             const struct row_shelf *shelf, const struct recent_writes *recent,
+                             struct slice key, hlc_timestamp timestamp, struct mvcc_version *out,
                              struct error *error) MUST_CHECK;
 
 #endif
