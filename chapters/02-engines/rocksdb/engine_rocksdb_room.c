@@ -131,8 +131,7 @@ static unsigned long count_tables(const struct engine_rocksdb *engine, int level
     return count;
 }
 
-/* Those that hold tables, level 0 aside. Any thread. */
-static unsigned count_lower_levels(const struct engine_rocksdb *engine) {
+unsigned engine_rocksdb_lower_levels(const struct engine_rocksdb *engine) {
     unsigned count = 0;
     for (int level = 1; level < rocksdb_options_get_num_levels(engine->options); level++)
         count += count_tables(engine, level) > 0;
@@ -164,7 +163,7 @@ static void mark_all_tables(struct engine_rocksdb *engine) {
 static void compact_while_idle(struct engine_rocksdb *engine) {
     struct garbage *garbage = &engine->garbage;
     if (garbage->idle_rounds == 0 || engine->flushes > 0 || is_compacting(engine)) return;
-    if (count_tables(engine, 0) == 0 && count_lower_levels(engine) <= 1) {
+    if (count_tables(engine, 0) == 0 && engine_rocksdb_lower_levels(engine) <= 1) {
         garbage->rounds = garbage->idle_rounds = 0;
     } else if (round_fits(engine, look(engine))) {
         garbage->idle_rounds--;
@@ -172,9 +171,20 @@ static void compact_while_idle(struct engine_rocksdb *engine) {
     }
 }
 
+/* Ingestion adds levels (engine_rocksdb_ingest.c), and before version 8.2 RocksDB keeps them. A
+ * store that fits into its base level is cheap to merge again; a larger one grows into them. */
+static void merge_extra_levels(struct engine_rocksdb *engine) {
+    bool is_small = property(engine, "rocksdb.live-sst-files-size") <
+                    rocksdb_options_get_max_bytes_for_level_base(engine->options);
+    if (is_small && engine_rocksdb_lower_levels(engine) > 1 && engine->flushes == 0 &&
+        !is_compacting(engine) && round_fits(engine, look(engine)))
+        mark_all_tables(engine);
+}
+
 bool engine_rocksdb_wants_flush(struct engine *base) {
     struct engine_rocksdb *engine = rocksdb_of(base);
     compact_while_idle(engine);
+    merge_extra_levels(engine);
     if (atomic_load(&engine->garbage.rounds) > 0 || engine->garbage.large.count > 0)
         return !is_compacting(engine);
     return tables_hold_garbage(engine) || memtable_may_hold_garbage(engine);
@@ -203,7 +213,7 @@ void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
     uint64_t deleted = engine->garbage.table_bytes < tables ? engine->garbage.table_bytes : tables;
     atomic_store(&engine->garbage.surviving_bytes, tables - deleted + 1);
     engine->garbage.table_bytes = engine->garbage.keys = 0;
-    atomic_store(&engine->garbage.rounds, count_lower_levels(engine) + 1);
+    atomic_store(&engine->garbage.rounds, engine_rocksdb_lower_levels(engine) + 1);
     engine->garbage.idle_rounds = (unsigned)rocksdb_options_get_num_levels(engine->options);
 }
 
@@ -286,7 +296,7 @@ enum status engine_rocksdb_admit_flush(const struct engine_rocksdb *engine, stru
 /* RocksDB takes a suggestion for all levels but the lowest in use: for none, if that is level 0.
  * Then there are only a few tables, and it does no harm to wait for them. */
 static void compact_a_round(struct engine_rocksdb *engine) {
-    if (count_lower_levels(engine) == 0)
+    if (engine_rocksdb_lower_levels(engine) == 0)
         compact_and_wait(engine, NULL, NULL, 0);
     else
         mark_all_tables(engine);
