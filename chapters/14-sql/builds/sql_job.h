@@ -9,7 +9,7 @@
  *
  * A row that conforms to the change stays so, because every writer maintains what is write-only
  * (sql_catalog.h). So a job skips rows that are appended after its start, and a slice that only
- * reads conflicts with nobody.
+ * reads conflicts with nobody. Such slices save their progress about once a second.
  *
  * A slice that only builds indexes may be a sorted run of many transactions (sql_sorted_build.h).
  *

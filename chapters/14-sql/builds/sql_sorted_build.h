@@ -1,7 +1,7 @@
 /* sql_sorted_build.h - the online index build of a large table.
  *
- * A job (sql_job.h) backfills its first rows in small slices. If more follow, and the job has only
- * indexes to build, each further slice is a *run*: it reads millions of rows at one snapshot, sorts
+ * A job (sql_job.h) backfills a small table in small slices. If the table is large, and the job has
+ * only indexes to build, each slice is a *run*: it reads millions of rows at one snapshot, sorts
  * their entries, and writes them in key order. Each batch is a transaction of its own, usually in
  * one range (sql_entry_merge.h), and two commit at a time. The job's row records only whole runs,
  * so after a crash another node repeats the current one.
@@ -23,14 +23,16 @@ struct sql_sorted_build {
      * run. */
     enum status (*renew)(void *arg, uint64_t rows);
     void *arg;
-    uint64_t max_rows; /* of a run, after one has failed; 0: no limit */
-    double estimated_rows;
+    uint64_t max_rows;     /* of a run, after one has failed; 0: no limit */
+    double estimated_rows; /* by the statistics */
+    bool is_large;
 };
 
-/* Before the first slice. If the statistics show a large table, the job sorts from its first row
- * on, because scattered entries would prevent ingestion (replica_ingest.h). Suspends. */
+/* Before the first slice. If the statistics or a count show a large table, the job sorts from its
+ * first row on, because scattered entries would prevent ingestion (replica_ingest.h). Suspends. */
 enum status sql_sorted_build_estimate(struct sql_sorted_build *build,
                                       const struct sql_job_slice *slice,
+                                      const struct sql_job_kind *kind,
                                       struct sql_error *error) MUST_CHECK;
 
 /* Whether the next slice of the job should be a run. */

@@ -31,7 +31,7 @@ static void begin_alter(struct client *client, const char *actions) {
     altering.answer = NULL;
     client_open(&altering.client, client->fixture);
     fixture_spawn(client->fixture, alter, &altering.client);
-    while (!strstr(run(client, "SHOW JOBS"), "ALTER TABLE t|2816|running")) {
+    while (!strstr(run(client, "SELECT locktype FROM pg_locks WHERE NOT granted"), "advisory")) {
         if (altering.answer) fail_msg("%s", altering.answer);
         let_others_run(client);
     }

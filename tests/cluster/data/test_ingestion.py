@@ -185,6 +185,21 @@ def small_batches_use_the_memtable_and_a_large_load_of_the_same_rows_does_not():
 
 
 @test
+def an_index_is_ingested_without_statistics_and_between_the_rows_of_two_tables():
+    with Cluster(nodes=1) as cluster:
+        node = cluster[1]
+        run(node, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE TABLE later (id int PRIMARY KEY)")
+        with ingesting(node):  # one table of the engine gets the rows of both
+            run(node, "INSERT INTO t SELECT g, md5(g::text) FROM generate_series(1, 40000) g;"
+                      "INSERT INTO later VALUES (1)")
+        before = metric(node, INGESTED)
+        run(node, "CREATE INDEX ON t (v)")
+        assert metric(node, INGESTED) - before > 39000 * 32
+        equal(0, fallbacks(node, "level0") + fallbacks(node, "overlap"))
+        within(succeeds(cluster, "check"), "no differences found")
+
+
+@test
 def a_node_without_hard_links_warns_once_and_stops_ingesting():
     with faulty_cluster(nodes=1) as cluster:
         node = cluster[1]

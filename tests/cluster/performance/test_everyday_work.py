@@ -1,6 +1,7 @@
 """Everyday operations do work in proportion to what they need. Work is measured in counts and memory."""
 import contextlib
 import re
+import time
 
 from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster
@@ -57,6 +58,17 @@ def adding_a_constraint_does_not_read_other_tables():
             assert count < 20, (action, count)
         for sqlstate, row in {"23505": "2, 1", "23503": "2, 9", "23514": "0, 0", "23502": "2, NULL"}.items():
             fails(sqlstate, lambda: sql.query(f"INSERT INTO t0 VALUES ({row})"))
+
+
+@test
+def validating_a_constraint_commits_once_a_second_and_not_once_a_slice():
+    with one_node("CREATE TABLE p AS SELECT 1 AS id; ALTER TABLE p ADD PRIMARY KEY (id);"
+                  "CREATE TABLE t AS SELECT g AS a, 1 AS b FROM generate_series(1, 40000) g") as (node, sql):
+        for action in "ALTER b SET NOT NULL", "ADD CHECK (a > 0)", "ADD FOREIGN KEY (b) REFERENCES p":
+            began = time.monotonic()
+            commits = increase(node, "cairn_txn_commits_total", lambda: sql.query(f"ALTER TABLE t {action}"))
+            assert commits < 12 + 2 * (time.monotonic() - began), (action, commits)
+        fails("23514", lambda: sql.query("ALTER TABLE t ADD CHECK (a <> 39999)"))
 
 
 @test

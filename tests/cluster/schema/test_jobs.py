@@ -57,7 +57,7 @@ def another_node_finishes_the_index_of_one_that_died():
         builder = threading.Thread(target=ask_for_index, args=(cluster[1],))
         for thread in (*writers, builder):
             thread.start()
-        until("a part of the index", lambda: int((job(cluster[2]) or [0, 0, 0])[2]) > 2000)
+        until("the job has begun", lambda: job(cluster[2]), every_s=0.001)
         died = cluster[1].kill()
         say(f"node 1 died with {job(cluster[2])[2]} rows done")
         until("the rest of it", lambda: job(cluster[2])[3] == "done", TAKEN_OVER_S, 0.2)
