@@ -200,10 +200,10 @@ bool stream_writable(const struct stream *stream); /* below the high watermark *
 /* For logs: "127.0.0.1:5432". Valid while the stream is. */
 const char *stream_peer(const struct stream *stream);
 
-/* Stops input, sends what is pending, then closes, all within 5 s: our end first, the socket when
- * the peer has ended too, so that unread input does not cost the peer our last bytes. When very
- * many wait for their peers like that, the oldest does not wait any longer. No callback follows;
- * the stream is valid until the callback that is running returns. */
+/* Stops input, sends what is pending, then closes: our end first, the socket when the peer has
+ * ended too, so that unread input does not cost the peer our last bytes. Gives up after 5 s, or if
+ * very many streams wait like that; a real socket below the high watermark waits on while the peer
+ * reads. No callback follows; the stream is valid until the callback that is running returns. */
 void stream_close(struct stream *stream);
 /* Closes at once, pending output is dropped. No callback follows. */
 void stream_abort(struct stream *stream);

@@ -255,6 +255,7 @@ struct env *env_uv_new(const struct log *log) {
 
     open_standard_descriptors();
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* a write beyond `ulimit -f` fails with EFBIG instead */
     raise_limit_of_open_files(&machine->log);
     machine->descriptor_limit = env_uv_descriptor_limit();
     check_uv(uv_loop_init(&machine->loop));
@@ -269,6 +270,7 @@ struct env *env_uv_new(const struct log *log) {
     machine->wake_timer.data = machine;
     check_uv(uv_prepare_start(&machine->turn_end, on_turn_end));
     machine_work_start(machine);
+    machine_resolver_start(machine);
     return &machine->base;
 }
 
@@ -296,7 +298,6 @@ void env_uv_free(struct env *env) {
     machine_resolver_stop(machine);
     while (uv_run(&machine->loop, UV_RUN_DEFAULT) != 0) { /* a stop may still be on record */
     }
-    machine_resolver_free(machine);
     assert(machine->streams == NULL);
     int result = uv_loop_close(&machine->loop);
     assert(result == 0);

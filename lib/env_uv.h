@@ -4,7 +4,7 @@
 
 #include "env.h"
 
-/* `log` is copied. Ignores SIGPIPE for the process, and lets it open as many files
+/* `log` is copied. Ignores SIGPIPE and SIGXFSZ for the process, and lets it open as many files
  * as it may. */
 struct env *env_uv_new(const struct log *log);
 /* Waits for work under way; open streams, listeners and started timers are dropped. */

@@ -68,6 +68,7 @@ struct uv_machine {
     struct places finishing;   /* streams closed by their owners, with the peer's end to come */
     struct uv_listener *listeners;
     struct places names; /* that were dialled (env_uv_resolver.c) */
+    uv_async_t lookup_done;
     size_t descriptor_limit;
 };
 
@@ -111,6 +112,7 @@ struct uv_stream {
     enum uv_stream_state state;
     struct env_timer deadline; /* of the dial, or of finishing */
     struct place place;        /* among those that finish */
+    size_t undelivered_bytes;  /* when the deadline of finishing was last extended */
 
     uv_write_t write;
     struct buf sending; /* what `write` points into; in_flight bytes of it are left */
@@ -118,7 +120,9 @@ struct uv_stream {
     uv_shutdown_t shutdown;
 
     /* A dial that is under way. */
-    uv_connect_t connect;
+    struct uv_attempt *attempts;
+    struct env_timer next_attempt;
+    uint64_t timeout_ns;
     struct uv_name_wait name_wait;
     uint16_t port;
     struct uv_addresses addresses; /* owned */
@@ -151,7 +155,6 @@ void machine_work_submit(struct env *env, enum work_lane lane, struct env_work *
 /* env_uv_stream.c */
 struct uv_stream *uv_stream_new(struct uv_machine *machine);
 void uv_stream_release(struct uv_stream *stream);
-void uv_stream_close_handle(struct uv_stream *stream);
 void uv_stream_broke(struct uv_stream *stream);
 void machine_flush(struct uv_machine *machine);
 
@@ -168,6 +171,8 @@ uint16_t machine_listener_port(const struct listener *listener);
 void machine_listener_close(struct listener *listener);
 /* At the beginning of a turn. */
 void machine_accept_waiting(struct uv_machine *machine);
+/* Ends the stream's dial, if one is under way, and stops its deadline. Reports nothing. */
+void uv_dial_stop(struct uv_stream *stream);
 struct stream *machine_dial(struct env *env, const char *host, uint16_t port, uint64_t timeout_ns,
                             const struct stream_handler *handler, void *arg);
 
@@ -181,8 +186,8 @@ bool machine_resolve(struct uv_machine *machine, const char *host, struct uv_nam
 /* No-op if it does not wait. */
 void uv_name_wait_cancel(struct uv_name_wait *wait);
 /* Cancels the lookups that have not begun. The loop runs until the others end; then free. */
+void machine_resolver_start(struct uv_machine *machine);
 void machine_resolver_stop(struct uv_machine *machine);
-void machine_resolver_free(struct uv_machine *machine);
 
 /* env_uv_file.c */
 enum status machine_file_open(struct env *env, const char *path, enum file_mode mode,

@@ -1,9 +1,13 @@
 /* env_uv_net.c - how connections come to be: listening and dialling over TCP.
  *
- * A dial tries the addresses of its host one after the other until one answers or the time is up.
+ * A dial tries the addresses of its host in order. If one is slow to answer, it tries the next as
+ * well, and the first connection wins (RFC 8305, section 5).
  * What happens on a connection afterwards is in env_uv_stream.c. */
 #include <assert.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
+#include <utlist.h>
 #ifdef __linux__
 #include <linux/filter.h>
 #endif
@@ -12,12 +16,20 @@
 #include "env_uv_impl.h"
 #include "mem.h"
 
-enum { LISTEN_BACKLOG = 1024, KEEPALIVE_S = 60, ACCEPTED_PER_TURN = 64 };
+enum { LISTEN_BACKLOG = 1024, ACCEPTED_PER_TURN = 64 };
+/* An idle connection survives an outage of four minutes; a dead peer is noticed after five. */
+enum { KEEPALIVE_IDLE_S = 60, KEEPALIVE_INTERVAL_S = 10, KEEPALIVE_PROBES = 25 };
+#define ATTEMPT_DELAY_MAX_NS (250 * NS_PER_MS)
 
 static void set_options(uv_tcp_t *tcp) {
     /* We write once a turn ourselves: delaying small segments would only add latency. */
     uv_tcp_nodelay(tcp, 1);
-    uv_tcp_keepalive(tcp, 1, KEEPALIVE_S);
+    uv_tcp_keepalive(tcp, 1, KEEPALIVE_IDLE_S);
+    uv_os_fd_t descriptor;
+    if (uv_fileno((uv_handle_t *)tcp, &descriptor) != 0) return;
+    int interval_s = KEEPALIVE_INTERVAL_S, probes = KEEPALIVE_PROBES;
+    (void)setsockopt(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof(interval_s));
+    (void)setsockopt(descriptor, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
 }
 
 bool machine_parse_address(const char *host, uint16_t port, struct sockaddr_storage *out) {
@@ -211,38 +223,59 @@ void machine_listener_close(struct listener *base) {
 
 /* ---- dial ----------------------------------------------------------------------------------- */
 
-static void connect_next(struct uv_stream *stream);
+/* The connection to one address. It is freed when its handle has closed. */
+struct uv_attempt {
+    struct uv_attempt *next;
+    struct uv_stream *stream;
+    uv_tcp_t tcp;
+    uv_connect_t connect;
+};
 
-static bool dial_is_over(const struct uv_stream *stream) {
-    return stream_is_closed(&stream->base) || stream_has_ended(&stream->base);
+static void connect_next(void *arg);
+
+static void on_attempt_closed(uv_handle_t *handle) { mem_free(handle->data); }
+
+static void end_attempt(struct uv_attempt *attempt) {
+    LL_DELETE(attempt->stream->attempts, attempt);
+    uv_close((uv_handle_t *)&attempt->tcp, on_attempt_closed);
 }
 
-static void on_dial_timeout(void *arg) {
-    struct uv_stream *stream = arg;
-    stream_ended(&stream->base, STATUS_DEADLINE);
+void uv_dial_stop(struct uv_stream *stream) {
+    env_timer_stop(&stream->deadline);
+    env_timer_stop(&stream->next_attempt);
+    uv_name_wait_cancel(&stream->name_wait);
+    while (stream->attempts != NULL)
+        end_attempt(stream->attempts);
 }
 
-/* The handle of a failed attempt is closed: the next address gets a fresh one. */
-static void on_attempt_closed(uv_handle_t *handle) {
-    struct uv_stream *stream = handle->data;
-    int result = uv_tcp_init(&stream->machine->loop, &stream->tcp);
+static void fail_dial(struct uv_stream *stream, enum status reason) {
+    uv_dial_stop(stream);
+    stream_ended(&stream->base, reason);
+}
+
+static void on_dial_timeout(void *stream) { fail_dial(stream, STATUS_DEADLINE); }
+
+/* libuv cannot move a socket to another handle, so the stream gets a duplicate. */
+static bool adopt_socket(struct uv_stream *stream, const uv_tcp_t *connected) {
+    uv_os_fd_t descriptor;
+    if (uv_fileno((const uv_handle_t *)connected, &descriptor) != 0) return false;
+    int duplicate = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+    if (duplicate < 0) return false;
+    int result = uv_tcp_open(&stream->tcp, duplicate);
     assert(result == 0);
-    (void)result;
-    if (stream->state == UV_STREAM_RELEASED) {
-        uv_stream_close_handle(stream); /* now that there is one again, for good */
-    } else {
-        connect_next(stream);
-    }
+    return result == 0;
 }
 
 static void on_connected(uv_connect_t *connect, int result) {
-    struct uv_stream *stream = connect->data;
-    if (dial_is_over(stream)) return;
-    if (result != 0) {
-        uv_close((uv_handle_t *)&stream->tcp, on_attempt_closed);
+    struct uv_attempt *attempt = CONTAINER_OF(connect, struct uv_attempt, connect);
+    if (uv_is_closing((uv_handle_t *)&attempt->tcp)) return;
+    struct uv_stream *stream = attempt->stream;
+    if (result != 0 || !adopt_socket(stream, &attempt->tcp)) {
+        end_attempt(attempt);
+        connect_next(stream);
         return;
     }
-    env_timer_stop(&stream->deadline);
+    uv_dial_stop(stream);
     set_options(&stream->tcp);
     stream_opened(&stream->base, true);
 }
@@ -258,18 +291,30 @@ static const struct sockaddr *take_address(struct uv_stream *stream) {
     return (const struct sockaddr *)address;
 }
 
-static void connect_next(struct uv_stream *stream) {
-    if (dial_is_over(stream)) return;
-    const struct sockaddr *address = take_address(stream);
-    if (address == NULL) {
-        env_timer_stop(&stream->deadline);
-        stream_ended(&stream->base, STATUS_UNAVAILABLE);
+static bool start_attempt(struct uv_stream *stream, const struct sockaddr *address) {
+    struct uv_attempt *attempt = MEM_NEW(struct uv_attempt);
+    int result = uv_tcp_init(&stream->machine->loop, &attempt->tcp);
+    assert(result == 0);
+    attempt->stream = stream;
+    attempt->tcp.data = attempt;
+    LL_PREPEND(stream->attempts, attempt);
+    result = uv_tcp_connect(&attempt->connect, &attempt->tcp, address, on_connected);
+    if (result != 0) end_attempt(attempt);
+    return result == 0;
+}
+
+/* Every address is tried within the first half of the dial's timeout. */
+static void connect_next(void *arg) {
+    struct uv_stream *stream = arg;
+    for (const struct sockaddr *address; (address = take_address(stream)) != NULL;) {
+        if (!start_attempt(stream, address)) continue;
+        uint64_t delay_ns = stream->timeout_ns / 2 / stream->addresses.count;
+        if (delay_ns > ATTEMPT_DELAY_MAX_NS) delay_ns = ATTEMPT_DELAY_MAX_NS;
+        env_timer_start(stream->base.env, &stream->next_attempt,
+                        env_deadline_ns(stream->base.env, delay_ns));
         return;
     }
-    stream->connect.data = stream;
-    if (uv_tcp_connect(&stream->connect, &stream->tcp, address, on_connected) != 0) {
-        uv_close((uv_handle_t *)&stream->tcp, on_attempt_closed);
-    }
+    if (stream->attempts == NULL) fail_dial(stream, STATUS_UNAVAILABLE);
 }
 
 static void on_resolved(struct uv_name_wait *wait, const struct uv_addresses *addresses) {
@@ -289,7 +334,7 @@ static void start_dial(struct uv_stream *stream, const char *host, uint16_t port
     if (machine_parse_address(host, port, &numeric)) {
         on_resolved(&stream->name_wait, &(struct uv_addresses){&numeric, 1});
     } else if (!machine_resolve(stream->machine, host, &stream->name_wait)) {
-        stream_ended(&stream->base, STATUS_UNAVAILABLE);
+        fail_dial(stream, STATUS_UNAVAILABLE);
     }
 }
 
@@ -298,6 +343,8 @@ struct stream *machine_dial(struct env *env, const char *host, uint16_t port, ui
     struct uv_stream *stream = uv_stream_new(machine_of(env));
     stream_set_handler(&stream->base, handler, arg);
     stream_set_peer(&stream->base, host, port);
+    stream->timeout_ns = timeout_ns;
+    env_timer_init(&stream->next_attempt, connect_next, stream);
     env_timer_init(&stream->deadline, on_dial_timeout, stream);
     env_timer_start(env, &stream->deadline, env_deadline_ns(env, timeout_ns));
     start_dial(stream, host, port);

@@ -5,12 +5,14 @@
  * memory goes when libuv has let go of its handle. */
 #include <assert.h>
 #include <limits.h>
+#include <sys/ioctl.h>
 
 #include "env_uv_impl.h"
 #include "loop_monitor.h"
 #include "mem.h"
 
-enum { FINISH_TIMEOUT_S = 5, FINISHING_MAX = 128, SENDING_KEPT_CAPACITY = 512 * 1024 };
+enum { FINISH_TIMEOUT_S = 5, STALL_TIMEOUT_S = 30 };
+enum { FINISHING_MAX = 128, SENDING_KEPT_CAPACITY = 512 * 1024 };
 enum { PIECE_BYTES = 256 * 1024 };
 enum { FINISHING_SHARE = 32 }; /* streams that finish hold at most 1/32 of the file descriptors */
 
@@ -33,16 +35,10 @@ static void on_tcp_closed(uv_handle_t *handle) {
     mem_free(stream);
 }
 
-/* A dial between two addresses is closing its handle already. */
-void uv_stream_close_handle(struct uv_stream *stream) {
-    if (!uv_is_closing((uv_handle_t *)&stream->tcp))
-        uv_close((uv_handle_t *)&stream->tcp, on_tcp_closed);
-}
-
 void uv_stream_release(struct uv_stream *stream) {
     if (stream->state == UV_STREAM_RELEASED) return;
     stream->state = UV_STREAM_RELEASED;
-    env_timer_stop(&stream->deadline);
+    uv_dial_stop(stream);
     place_leave(&stream->place);
     if (stream->dirty) { /* rare: a stream that is released in the turn in which it was written */
         struct uv_stream **at = &stream->machine->dirty;
@@ -52,8 +48,7 @@ void uv_stream_release(struct uv_stream *stream) {
         *at = stream->next_dirty;
         stream->dirty = false;
     }
-    uv_name_wait_cancel(&stream->name_wait);
-    uv_stream_close_handle(stream);
+    uv_close((uv_handle_t *)&stream->tcp, on_tcp_closed);
 }
 
 /* The connection is of no use any more. */
@@ -177,7 +172,30 @@ void machine_flush(struct uv_machine *machine) {
 
 /* ---- ending --------------------------------------------------------------------------------- */
 
-static void on_finish_timeout(void *arg) { uv_stream_release(arg); }
+/* Includes what the peer has not acknowledged, where the system tells that. */
+static size_t undelivered_bytes(const struct uv_stream *stream) {
+    uv_os_fd_t descriptor;
+    int in_kernel = 0;
+    if (uv_fileno((const uv_handle_t *)&stream->tcp, &descriptor) == 0)
+        (void)ioctl(descriptor, TIOCOUTQ, &in_kernel);
+    size_t queued = uv_stream_get_write_queue_size((const uv_stream_t *)&stream->tcp);
+    size_t written = queued > 0 ? stream->writing - queued : 0;
+    return stream_pending(&stream->base) - written + (size_t)in_kernel;
+}
+
+/* A slow peer may go on reading. Nobody accounts for this memory, so that takes a short backlog. */
+static void on_finish_timeout(void *arg) {
+    struct uv_stream *stream = arg;
+    size_t left = undelivered_bytes(stream);
+    if (left == 0 || left >= stream->undelivered_bytes ||
+        stream_pending(&stream->base) > STREAM_HIGH_WATERMARK) {
+        uv_stream_release(stream);
+        return;
+    }
+    stream->undelivered_bytes = left;
+    env_timer_start(stream->base.env, &stream->deadline,
+                    env_deadline_ns(stream->base.env, STALL_TIMEOUT_S * NS_PER_S));
+}
 
 static void on_shut_down(uv_shutdown_t *shutdown, int result) {
     struct uv_stream *stream = shutdown->data;
@@ -210,6 +228,7 @@ static void stream_close_transport(struct stream *base, bool at_once) {
     }
     uv_read_stop((uv_stream_t *)&stream->tcp);
     stream->state = UV_STREAM_FINISHING;
+    stream->undelivered_bytes = SIZE_MAX;
     env_timer_init(&stream->deadline, on_finish_timeout, stream);
     env_timer_start(base->env, &stream->deadline,
                     env_now_ns(base->env) + FINISH_TIMEOUT_S * NS_PER_S);

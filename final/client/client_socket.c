@@ -146,6 +146,14 @@ static int connect_address(const struct addrinfo *address, uint64_t deadline_ns,
     return problem;
 }
 
+/* An address that does not answer must leave time for those after it. */
+static uint64_t share_deadline(const struct addrinfo *address, uint64_t deadline_ns) {
+    uint64_t now_ns = client_now_ns(), count = 0;
+    for (; address != NULL; address = address->ai_next)
+        count++;
+    return now_ns < deadline_ns ? now_ns + (deadline_ns - now_ns) / count : deadline_ns;
+}
+
 static void start_tls(struct client_socket *link, const struct client_endpoint *endpoint) {
     struct tls_session_options options = {.host = endpoint->host,
                                           .now_s = time(NULL),
@@ -167,8 +175,10 @@ static const char *connect_endpoint(struct client_socket *link,
     (void)snprintf(port, sizeof(port), "%u", endpoint->port);
     int problem = getaddrinfo(endpoint->host, port, &hints, &addresses);
     if (problem != 0) return gai_strerror(problem);
-    for (const struct addrinfo *address = addresses; address != NULL; address = address->ai_next)
-        if ((problem = connect_address(address, deadline_ns, &link->fd)) == 0) break;
+    for (const struct addrinfo *address = addresses; address != NULL; address = address->ai_next) {
+        problem = connect_address(address, share_deadline(address, deadline_ns), &link->fd);
+        if (problem == 0) break;
+    }
     freeaddrinfo(addresses);
     if (problem != 0) return strerror(problem);
     link->owner = getpid();

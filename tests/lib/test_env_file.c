@@ -1,5 +1,6 @@
 /* test_env_file.c - files, directories and locks of the real machine. */
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -49,6 +50,20 @@ TEST("1", 0, what_is_written_is_read_also_past_holes) {
     assert_ok(file_sync(file, &error), &error);
     assert_ok(file_sync(file, &error), &error);
     assert_string_equal(path_of("a"), file_path(file));
+    file_close(file);
+    env_uv_free(env);
+}
+
+TEST("1", 0, a_write_beyond_the_limit_on_file_size_fails_and_the_process_goes_on) {
+    enum { LIMIT_BYTES = 1 << 20 };
+    start();
+    struct file *file = open_file("a", FILE_CREATE);
+    struct rlimit before;
+    assert_int_equal(0, getrlimit(RLIMIT_FSIZE, &before));
+    assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &(struct rlimit){LIMIT_BYTES, before.rlim_max}));
+    enum status status = file_write_at(file, LIMIT_BYTES - 1, SLICE_LITERAL("text"), &error);
+    assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &before));
+    assert_status(STATUS_IO, status);
     file_close(file);
     env_uv_free(env);
 }

@@ -8,7 +8,7 @@
 #include "http_server.h"
 
 enum {
-    REST_TIMEOUT_S = 120, /* for an idle connection, a request, or reading a response */
+    REST_TIMEOUT_S = 120, /* for an idle connection, a request, or a stalled response */
     REST_CONNECTIONS_DEFAULT = 1024,
     REST_BUFFERED_BYTES_DEFAULT = 512 * 1024 * 1024
 };

@@ -88,6 +88,7 @@ static void tear_down(void) {
 
 struct client {
     bool stalled;
+    size_t pause_at_bytes; /* 0: never */
     struct stream *socket; /* NULL once it is closed */
     size_t received_bytes;
     char status[sizeof("HTTP/1.1 200")];
@@ -101,6 +102,8 @@ static void on_input(void *arg, struct stream *socket) {
         client->status[client->received_bytes + i] = (char)input.data[i];
     client->received_bytes += input.len;
     stream_consume(socket, input.len);
+    if (client->pause_at_bytes > 0 && client->received_bytes >= client->pause_at_bytes)
+        stream_pause(socket);
 }
 
 static void on_close(void *arg, struct stream *socket, enum status reason) {
@@ -150,6 +153,24 @@ TEST("1", 4, slow_readers_get_whole_responses_up_to_the_buffer_limit) {
     assert_true(first.socket == NULL && second.socket == NULL);
     assert_int_equal(1,
                      (first.received_bytes > VALUE_BYTES) + (second.received_bytes > VALUE_BYTES));
+    tear_down();
+}
+
+TEST("1", 2, a_response_times_out_only_if_its_reader_makes_no_progress) {
+    set_up((struct rest_options){0});
+    struct client slow = {.stalled = true}, stuck = {.stalled = true};
+    ask(&slow, GET_VALUE);
+    ask(&stuck, GET_VALUE);
+    for (int round = 0; round < 5; round++) {
+        slow.pause_at_bytes += MIB;
+        resume(&slow);
+        sim_run(world.sim, REST_TIMEOUT_S / 2 * NS_PER_S);
+    }
+    slow.pause_at_bytes = 0;
+    resume(&slow);
+    resume(&stuck);
+    assert_true(slow.received_bytes > VALUE_BYTES);
+    assert_true(stuck.socket == NULL && stuck.received_bytes < VALUE_BYTES);
     tear_down();
 }
 

@@ -1,5 +1,8 @@
 /* test_libcairn.c - libcairn against a store in a child process. The child listens on two ports:
  * one is healthy, and the other misbehaves as the test chooses. */
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <netdb.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -100,6 +103,43 @@ TEST("client", 0, a_malformed_list_of_endpoints_is_refused) {
                                         "host:65536", "host:1,", ",host:1", "http://host:1"};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         assert_null(cairn_open(lists[i], NULL));
+}
+
+/* Takes the place of the C library's, and gives one name two addresses. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+                struct addrinfo **out) {
+    int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
+    *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (name == NULL || strcmp(name, "two.test") != 0) return real(name, service, hints, out);
+    int result = real("127.0.0.2", service, hints, out);
+    return result != 0 ? result : real("127.0.0.1", service, hints, &(*out)->ai_next);
+}
+
+TEST("client", 0, a_silent_address_leaves_time_for_the_next_one_of_its_name) {
+    harness_needs_linux("replacing a library's calls");
+    start_server();
+    struct sockaddr_in first = {.sin_family = AF_INET,
+                                .sin_port = htons(shared->healthy_port),
+                                .sin_addr = {htonl(INADDR_LOOPBACK + 1)}};
+    int silent = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(0, bind(silent, (struct sockaddr *)&first, sizeof(first)));
+    assert_int_equal(0, listen(silent, 0));
+    for (int i = 0; i < 4; i++) { /* with its queue full, the system answers no more */
+        int caller = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(0, fcntl(caller, F_SETFL, O_NONBLOCK));
+        (void)!connect(caller, (struct sockaddr *)&first, sizeof(first));
+    }
+    char endpoint[32];
+    snprintf(endpoint, sizeof(endpoint), "two.test:%u", shared->healthy_port);
+    bool in_time = false;                      /* connecting may take half of the timeout */
+    for (int i = 0; i < 10 && !in_time; i++) { /* the machine may be slow */
+        struct cairn *client = cairn_open(endpoint, &(struct cairn_options){.timeout_ms = 2000});
+        uint64_t deadline_ns = client_now_ns() + NS_PER_S;
+        in_time = put(client, "a", "1") == CAIRN_OK && client_now_ns() < deadline_ns;
+        cairn_close(client);
+    }
+    assert_true(in_time);
+    stop_server();
 }
 
 TEST("client", 0, reads_always_fail_over_and_writes_only_if_they_were_not_executed) {
