@@ -18,6 +18,7 @@ UNTOUCHED = {
     "digits": ("(digits_of(code))", "digits_of(code) = '8'", ["2"], ["2"]),
 }
 INDEXES = CORRECTED | UNTOUCHED
+SORTED = 'sorted AS SELECT name COLLATE "C" AS name FROM t'
 DEFINITIONS = rf"""
     CREATE FUNCTION letters_of(name text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN {LETTERS}; END $$;
     CREATE FUNCTION digits_of(t text) RETURNS text IMMUTABLE RETURN regexp_replace(t, '[^0-9]', '', 'g');
@@ -28,7 +29,7 @@ DEFINITIONS = rf"""
     CREATE UNIQUE INDEX rules_key ON rules ({LETTERS});
     CREATE TABLE lists (line text); CREATE INDEX repeated ON lists (substring(line FROM '^([^;]*;?)*$'));
     INSERT INTO rules VALUES ('x²'); INSERT INTO lists VALUES ('a;');
-    CREATE DOMAIN short AS varchar(3);
+    CREATE VIEW {SORTED}; CREATE MATERIALIZED VIEW kept AS TABLE sorted; CREATE DOMAIN short AS varchar(3);
     CREATE VIEW old_forms AS SELECT '{{abcdef}}'::short[]::text[], to_json(j)
         FROM (lists JOIN lists l USING (line)) j"""
 
@@ -90,6 +91,7 @@ def indexes_of_release_0_11_serve_until_level_8_and_again_after_reindex():
             check_old_rules(sql)
             equal({*CORRECTED, "rules_key", "repeated"}, outdated(cluster))
 
+            sql.run(f"CREATE OR REPLACE VIEW {SORTED}; REFRESH MATERIALIZED VIEW kept")
             fails("0A000", lambda: sql.query("REINDEX INDEX repeated"))
             sql.run("DROP INDEX repeated; REINDEX INDEX rules_key")
             sql.run("REINDEX TABLE t")
