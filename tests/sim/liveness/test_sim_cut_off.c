@@ -172,6 +172,8 @@ TEST("1", 0, slow_disks_cut_nobody_off) {
 TEST("1", 0, a_loaded_machine_that_stalls_its_nodes_cuts_nobody_off) {
     start(3, true);
     for (uint64_t round = 0; round < 12; round++) {
+        for (uint64_t node = 1; node <= 3 && round == 6; node++)
+            sim_set_disk_delay(sim, node, 10 * NS_PER_S); /* from now on the probes fail too */
         /* One node for long, or all of them, which resume one after another. */
         for (uint64_t node = 1; node <= cluster.last_machine; node++)
             if (has_node(node) && (round % 2 == 0 || node == 1 + round % 3))
@@ -184,8 +186,13 @@ TEST("1", 0, a_loaded_machine_that_stalls_its_nodes_cuts_nobody_off) {
 }
 
 TEST("1", 0, an_idle_cluster_whose_nodes_share_no_range_sends_no_probe) {
-    start(5, true);
-    sim_run(sim, 30 * NS_PER_S);
+    start(3, true);
+    for (int i = 0; i < 6; i++) {
+        cluster.options[sim_cluster_add(&cluster)].gateway = false;
+        sim_cluster_restart(&cluster, cluster.last_machine);
+        sim_client_init(&clients[cluster.last_machine], &cluster);
+    }
+    sim_run(sim, 60 * NS_PER_S);
     for (uint64_t node = 1; node <= cluster.last_machine; node++) {
         const struct cairn_node *running = sim_node(sim, node);
         if (running == NULL) continue;
