@@ -13,7 +13,7 @@ RUN apt-get update \
         librocksdb-dev libssl-dev libutf8proc-dev libuv1-dev libxxhash-dev libzstd-dev make node-llhttp node-pg nodejs \
         openssl patch pkg-config postgresql postgresql-client procps prometheus protobuf-c-compiler protobuf-compiler \
         python3 python3-asyncpg \
-        python3-etcd3 python3-psycopg2 python3-yaml strace sudo systemd tzdata uthash-dev xz-utils \
+        python3-etcd3 python3-psycopg2 python3-sqlalchemy python3-yaml strace sudo systemd tzdata uthash-dev xz-utils \
     && rm -rf /var/lib/apt/lists/*
 
 ARG UID=1000

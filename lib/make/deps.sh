@@ -133,7 +133,7 @@ translate() {
     *:python3-etcd3) ;; # pip has it
     pacman:python3) echo python ;;
     pacman:python3-*) echo "python-${2#python3-}" ;;
-    brew:python3-psycopg2 | brew:python3-asyncpg) ;; # no formula: pip has them
+    brew:python3-psycopg2 | brew:python3-asyncpg | brew:python3-sqlalchemy) ;; # no formula: pip has them
     brew:python3-*) echo "${2#python3-}" ;;
     brew:postgresql-client) echo libpq ;;
     *:postgresql-client) echo postgresql ;;
