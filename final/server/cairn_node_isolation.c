@@ -6,6 +6,7 @@
  * and still hold all replicas.
  *
  * Correctness does not depend on this: a wrong verdict only costs clients their connections. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "cairn_node_internal.h"
@@ -48,10 +49,12 @@ static uint64_t majority_heard_ns(const struct cairn_node *node) {
 
 static uint64_t measure_silence_ns(struct cairn_node *node) {
     struct isolation_watch *watch = &node->isolation;
-    uint64_t now_ns = env_now_ns(node->env), latest_ns = majority_heard_ns(node);
+    uint64_t latest_ns = majority_heard_ns(node);
+    uint64_t now_ns = env_now_ns(node->env); /* second, because the clock goes on */
     /* If this poll is late, the loop was stalled and could not hear anybody meanwhile. */
     watch->majority_heard_ns += now_ns - watch->timer.deadline_ns;
     if (latest_ns > watch->majority_heard_ns) watch->majority_heard_ns = latest_ns;
+    assert(watch->majority_heard_ns <= now_ns);
     return now_ns - watch->majority_heard_ns;
 }
 

@@ -9,6 +9,7 @@ from cairntest import pgwire
 from cairntest.check import equal, fails, slow, test, within
 from cairntest.processes import CAIRN, Cluster, run_program, spawn, until
 from cairntest.secure import run, secure_cluster
+from helpers.faulty_disk import faulty_cluster, inject
 from helpers.full_disk import ROWS, Ballast, disk_full, ledger_is_intact
 from helpers.nodes import cairn, page
 
@@ -101,6 +102,7 @@ def drain_a_full_node(cluster, disks):
     with cluster[1].connect() as session:
         ballast = Ballast(disks[0])
         until("node 1 is full", lambda: ballast.top_up() or cluster.status()[1]["state"] == "disk full")
+        until("it has given way", lambda: cluster.status()[1]["leads"] == "0" and cluster.clock_leader().number != 1)
         drain = begin_command(cluster, "node", "drain", "1", "--client-wait=1h")
         within(drain.stdout.readline(), "1 SQL session")
         equal(str(ROWS), session.query("SELECT count(*) FROM ledger").value)
@@ -134,6 +136,20 @@ def no_connection_is_reset_while_a_node_stops():
                 client.join()
             node.start().await_serving()
         equal({"refused"}, outcomes - {"57P03"})
+
+
+@slow
+def nodes_whose_disks_hang_are_not_cut_off():
+    for count in 1, 3:
+        with faulty_cluster(nodes=count) as cluster, cluster[1].connect() as session:
+            for node in cluster.nodes:
+                inject(node, "hang sync *")
+            until("node 1 is not ready", lambda: page(cluster[1], "/health")[0] == 503)
+            until("its sync has hung for 5 s", lambda: "not finished a sync" in cluster.cairn("status")[1])
+            for node in cluster.nodes:
+                assert "cut off" not in node.log_text()
+                os.remove(f"{node.data}.fault")
+            session.query("INSERT INTO t VALUES (1)")
 
 
 @slow
