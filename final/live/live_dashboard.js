@@ -8,7 +8,8 @@ document.body.style.paddingBlock = "1rem";
 addEventListener("message", ({ source, data }) => {
   if (source !== parent) return;
   if (!data.trouble) view.show(data);
-  view.showLink(data.trouble ? "lost" : "live", "", data.trouble ? `Cluster status is unavailable: ${data.trouble}.` : "");
+  view.showLink(data.trouble ? "lost" : "live", "");
+  view.showAlarm(data.trouble ? `Cluster status is unavailable: ${data.trouble}.` : "");
 });
 
 /* The frame grows with what is in it. */

@@ -11,6 +11,7 @@
 #define POLL_NS (5 * NS_PER_MS)
 #define HANDSHAKE_LIMIT_NS (500 * NS_PER_MS)
 #define WRITE_BACK_LIMIT_NS NS_PER_S
+#define FAREWELL_LIMIT_NS (5 * NS_PER_S)
 
 static void on_poll(void *arg) {
     struct cairnd_shutdown *shutdown = arg;
@@ -57,6 +58,14 @@ static void pause_listener(void *arg) {
     env_timer_start(env, &shutdown->poll, env_deadline_ns(env, POLL_NS));
 }
 
+static bool is_dashboard_done(const struct cairnd_shutdown *shutdown) {
+    return !dashboard_has_farewell(shutdown->node->dashboard);
+}
+
+static void await_dashboard(void *shutdown) {
+    await(shutdown, is_dashboard_done, FAREWELL_LIMIT_NS, pause_listener);
+}
+
 /* ---- the node ------------------------------------------------------------------------------- */
 
 /* Sessions may keep a sequence busy, so there is nothing to wait for while they remain. */
@@ -67,7 +76,7 @@ static bool are_sequences_written_back(const struct cairnd_shutdown *shutdown) {
 }
 
 static void on_node_shut_down(void *shutdown) {
-    await(shutdown, are_sequences_written_back, WRITE_BACK_LIMIT_NS, pause_listener);
+    await(shutdown, are_sequences_written_back, WRITE_BACK_LIMIT_NS, await_dashboard);
 }
 
 static void shut_down_node(void *arg) {
@@ -132,4 +141,9 @@ void cairnd_shutdown_begin(struct cairnd_shutdown *shutdown, uint64_t client_wai
     }
     cairn_node_set_drain(shutdown->node, DRAIN_BEFORE_SHUTDOWN);
     await(shutdown, is_client_wait_over, client_wait_ns, hand_over_all);
+}
+
+void cairnd_shutdown_expel(struct cairnd_shutdown *shutdown, const struct error *reason) {
+    dashboard_expel(shutdown->node->dashboard, reason);
+    cairnd_shutdown_begin(shutdown, 0);
 }

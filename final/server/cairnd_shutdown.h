@@ -4,7 +4,8 @@
  *     that spares the row locks of other nodes' clients.
  *  2. cairn_node_drain_grpc and cairn_node_shutdown. Before and after the latter, let busy
  *     sequences write their last values back, so that they skip none.
- *  3. Close the listener, and answer the clients that have just connected. libpq tries its next
+ *  3. If the node was expelled while its dashboard is open, let the page learn of that.
+ *  4. Close the listener, and answer the clients that have just connected. libpq tries its next
  *     host if a connection is refused, but not if it is accepted and then reset.
  *
  * Every step has a deadline. Loop only. */
@@ -30,5 +31,7 @@ struct cairnd_shutdown {
 
 /* A second call ends the client wait, and has no other effect. */
 void cairnd_shutdown_begin(struct cairnd_shutdown *shutdown, uint64_t client_wait_ns);
+/* Begins without a client wait, because the cluster has removed or rejected the node. */
+void cairnd_shutdown_expel(struct cairnd_shutdown *shutdown, const struct error *reason);
 
 #endif

@@ -46,17 +46,29 @@ static enum status collect_rows(struct txn *txn, bool waits_only, struct arena *
     return status == STATUS_OK ? status : sql_error_from(error, &lower);
 }
 
+static void sort_sessions(const Cairn__SessionList *list, struct sql_locks *out) {
+    *out = (struct sql_locks){.sessions = list->sessions};
+    for (size_t i = 0; i < list->n_sessions; i++)
+        if (list->sessions[i]->locks) out->sessions[out->session_count++] = list->sessions[i];
+    if (out->session_count == 0) return;
+    qsort(out->sessions, out->session_count, sizeof(Cairn__SessionActivity *), compare_sessions);
+}
+
 enum status sql_locks_collect(struct sql_context *context, bool waits_only, struct arena *arena,
                               struct sql_locks *out, struct sql_error *error) {
     Cairn__SessionList list;
     TRY(context->upcalls->activity.list(context, true, !waits_only, arena, &list, error));
-    *out = (struct sql_locks){.sessions = list.sessions};
-    for (size_t i = 0; i < list.n_sessions; i++)
-        if (list.sessions[i]->locks) out->sessions[out->session_count++] = list.sessions[i];
+    sort_sessions(&list, out);
     if (out->session_count == 0) return STATUS_OK;
-    qsort(out->sessions, out->session_count, sizeof(Cairn__SessionActivity *), compare_sessions);
     struct txn *txn = sql_transaction(context);
     return txn_has_lock_modes(txn) ? collect_rows(txn, waits_only, arena, out, error) : STATUS_OK;
+}
+
+void sql_locks_collect_waits(const Cairn__SessionList *list, struct txn *txn, struct arena *arena,
+                             struct sql_locks *out) {
+    struct sql_error ignored;
+    sort_sessions(list, out);
+    (void)collect_rows(txn, true, arena, out, &ignored);
 }
 
 /* ---- the graph ------------------------------------------------------------------------------- */

@@ -21,6 +21,10 @@ struct sql_locks {
  * answer. */
 enum status sql_locks_collect(struct sql_context *context, bool waits_only, struct arena *arena,
                               struct sql_locks *out, struct sql_error *error) MUST_CHECK;
+/* The same with `waits_only`, for sessions that are already listed with their locks. It takes over
+ * their array. If a range fails to answer within the request of `txn`, row locks are missing. */
+void sql_locks_collect_waits(const Cairn__SessionList *list, struct txn *txn, struct arena *arena,
+                             struct sql_locks *out);
 /* Returns the session that runs `txn`; NULL if that is not the transaction of a client session. */
 const Cairn__SessionActivity *sql_locks_owner(const struct sql_locks *locks, struct txn_id txn);
 /* The session's index; session_count if there is none. */

@@ -17,6 +17,11 @@ enum { METHOD_SESSION_LIST = 0x0E10, METHOD_SESSION_SIGNAL = 0x0E11 }; /* never 
  * together, without returning to the event loop in between. */
 void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struct peers *peers);
 
+/* Lists the answers of all nodes in `arena`, for a monitor that has no session; suspends. It uses
+ * the data connections, so as not to delay heartbeats. Returns how many nodes did not answer. */
+size_t sql_activity_poll(struct sql_server *server, const Cairn__SessionListRequest *message,
+                         struct request request, struct arena *arena, Cairn__SessionList *out);
+
 /* The rest runs within a statement of `context`, and suspends. */
 
 /* Lists the client sessions of the cluster in `arena`, with their locks if `locks`. A node that

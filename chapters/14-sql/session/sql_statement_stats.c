@@ -5,6 +5,7 @@
 #include <uthash.h>
 
 #include "mem.h"
+#include "sql_activity.h"
 #include "sql_normalize.h"
 
 struct key {
@@ -67,7 +68,8 @@ void sql_statement_stats_add(struct sql_statement_stats **table,
     entry = MEM_NEW(struct sql_statement_stats);
     entry->key = key;
     entry->totals = *sample;
-    entry->totals.query = mem_strdup(sql_normalize(&arena, text, true));
+    entry->totals.query = mem_printf("%s%s", sql_normalize(&arena, text, true),
+                                     text.len >= SQL_ACTIVITY_QUERY_BYTES ? " ..." : "");
     HASH_ADD(hh, *table, key, sizeof key, entry);
     arena_deinit(&arena);
 }

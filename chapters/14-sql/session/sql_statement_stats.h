@@ -15,7 +15,8 @@ enum { SQL_STATEMENT_STATS_MAX = 1000 };
 /* A table is a pointer to this, and NULL while it is empty. */
 struct sql_statement_stats;
 
-/* Adds `sample` to its entry. A new entry gets the normalized `text`; sample->query is not used. */
+/* Adds `sample` to its entry. A new entry gets the normalized `text`, which ends in " ..." if it
+ * reaches the limit; sample->query is not used. */
 void sql_statement_stats_add(struct sql_statement_stats **table,
                              const Cairn__StatementStats *sample, struct slice text);
 /* Appends copies of the entries to list->statements, in `arena`, the most expensive first. The

@@ -95,11 +95,13 @@ static void compare_replicas(struct feed_comparison *comparison, const struct ce
 
 static void compare_leaders(struct feed_comparison *comparison, const struct census_range *was,
                             const struct census_range *range) {
-    if (range->leader == was->leader && (range->leader == 0 || range->term == was->term)) return;
-    tell(comparison, (struct feed_event){.kind = range->leader ? FEED_ELECTION : FEED_LEADERLESS,
+    uint64_t leader = picture_range_leader(comparison->now, range);
+    uint64_t previous = picture_range_leader(comparison->before, was);
+    if (leader == previous && (leader == 0 || range->term == was->term)) return;
+    tell(comparison, (struct feed_event){.kind = leader ? FEED_ELECTION : FEED_LEADERLESS,
                                          .range = range->id,
-                                         .node = range->leader,
-                                         .other = was->leader});
+                                         .node = leader,
+                                         .other = previous});
 }
 
 static void tell_of_border(struct feed_comparison *comparison, enum feed_kind kind,

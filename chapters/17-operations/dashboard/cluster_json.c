@@ -8,6 +8,7 @@
 #include "json_string.h"
 #include "mem.h"
 #include "range_report.h"
+#include "sql_activity.h"
 
 /* A part ends with whichever is reached first. */
 enum { PART_RANGES = 256, PART_KEY_BYTES = 16 * 1024 };
@@ -95,6 +96,21 @@ static void put_replicas(struct buf *out, const struct cluster_picture *picture,
     buf_append_byte(out, ']');
 }
 
+static void put_names(struct buf *out, const Cairn__NamedSpans *names,
+                      const struct census_range *range) {
+    size_t first, limit = range_names_find(names, range->start, range->end, &first);
+    if (first >= limit) return;
+    struct buf contents = BUF_INIT;
+    range_names_print(names, range->start, range->end, &contents);
+    put_text(out, "contents", buf_slice(&contents));
+    buf_deinit(&contents);
+    for (size_t i = first; i < limit; i++) {
+        buf_append_string(out, i == first ? ",\"names\":[" : ",");
+        json_string_append(out, slice_of_string(names->spans[i]->name));
+    }
+    buf_append_byte(out, ']');
+}
+
 static void put_range(struct buf *out, struct cluster_json *json,
                       const struct census_range *range) {
     static const char *const states[] = {[RANGE_SETTLED] = "settled",
@@ -107,12 +123,9 @@ static void put_range(struct buf *out, struct cluster_json *json,
     if (range == census->clock) put_truth(out, "clock", true);
     put_key(out, "from", picture, range->start);
     put_key(out, "to", picture, range->end);
-    struct buf contents = BUF_INIT;
-    if (range != census->clock) range_names_print(json->names, range->start, range->end, &contents);
-    if (contents.len > 0) put_text(out, "contents", buf_slice(&contents));
-    buf_deinit(&contents);
+    if (range != census->clock) put_names(out, json->names, range);
     put_string(out, "state", states[picture_range_condition(picture, range)]);
-    put_number(out, "leader", range->leader);
+    put_number(out, "leader", picture_range_leader(picture, range));
     put_number(out, "wanted", picture_wanted_voters(picture, range));
     put_number(out, "size_bytes", range->size_bytes);
     if (range->size_is_guess) put_truth(out, "size_is_guess", true);
@@ -141,16 +154,45 @@ static void put_event(struct buf *out, const struct feed_event *event, bool is_f
     buf_append_byte(out, '}');
 }
 
-static void put_statements(struct buf *out, const struct top_statements *top) {
-    for (size_t i = 0; i < top->count; i++) {
+static void put_statements(struct buf *out, const char *name, const Cairn__StatementStats *items,
+                           size_t count) {
+    buf_printf(out, ",\n\"%s\":[", name);
+    for (size_t i = 0; i < count; i++) {
         begin_item(out, i == 0, i + 1);
-        put_string(out, "query", top->items[i].query);
-        put_number(out, "calls", top->items[i].calls);
-        put_number(out, "rows", top->items[i].rows);
-        put_number(out, "retries", top->items[i].retries);
-        put_number(out, "total_us", top->items[i].total_ns / NS_PER_US);
+        put_string(out, "query", items[i].query);
+        put_number(out, "calls", items[i].calls);
+        put_number(out, "rows", items[i].rows);
+        put_number(out, "retries", items[i].retries);
+        put_number(out, "total_us", items[i].total_ns / NS_PER_US);
+        put_number(out, "max_us", items[i].max_ns / NS_PER_US);
         buf_append_byte(out, '}');
     }
+    buf_append_byte(out, ']');
+}
+
+static void put_sessions(struct buf *out, const struct busy_sessions *busy) {
+    put_number(out, "sessions_omitted", busy->omitted);
+    put_number(out, "sessions_missing_nodes", busy->missing_nodes);
+    buf_append_string(out, ",\n\"sessions\":[");
+    for (size_t i = 0; i < busy->count; i++) {
+        const struct busy_session *item = &busy->items[i];
+        const Cairn__SessionActivity *session = item->activity;
+        begin_item(out, i == 0, session->pid);
+        put_number(out, "node", (session->pid - 1) / SQL_PIDS_PER_NODE + 1);
+        put_string(out, "user", session->user);
+        put_string(out, "database", session->database);
+        put_string(out, "state", session->state);
+        put_string(out, "query", session->query);
+        /* Truncation also drops the bytes of a split character. */
+        put_truth(out, "truncated", strlen(session->query) + 3 >= SQL_ACTIVITY_QUERY_BYTES);
+        put_number(out, "elapsed_us", item->elapsed_us);
+        put_truth(out, "awaits_lock", strcmp(session->wait_event_type, "Lock") == 0);
+        buf_append_string(out, ",\"blockers\":[");
+        for (size_t k = 0; k < item->blocker_count; k++)
+            buf_printf(out, "%s%" PRIu32, k > 0 ? "," : "", item->blockers[k]);
+        buf_append_string(out, "]}");
+    }
+    buf_append_byte(out, ']');
 }
 
 /* ---- the document --------------------------------------------------------------------------- */
@@ -181,11 +223,12 @@ static bool has_gap_before(const struct census *census, size_t at) {
 
 static void put_end(struct buf *out, const struct cluster_json *json) {
     const struct feed_event *event;
-    if (json->statements) {
-        buf_append_string(out, "],\n\"statements\":[");
-        put_statements(out, json->statements);
-    }
-    buf_printf(out, "],\n\"gaps\":%zu,\n\"events\":[", json->gaps);
+    const struct top_statements *top = json->statements;
+    buf_append_byte(out, ']');
+    if (top) put_statements(out, "statements", top->by_total, top->count);
+    if (top) put_statements(out, "slowest", top->by_slowest_call, top->count);
+    if (json->sessions) put_sessions(out, json->sessions);
+    buf_printf(out, ",\n\"gaps\":%zu,\n\"events\":[", json->gaps);
     for (size_t age = 0; (event = cluster_feed_at(json->feed, age)); age++)
         put_event(out, event, age == 0);
     buf_append_string(out, "]}\n");

@@ -14,15 +14,17 @@
  *     gateway             true for a gateway node; otherwise absent
  *     uptime_ms           null unless it has answered and its start is known
  *     cpu_percent         of one core; this and the next two come by gossip, some seconds late
- *     used_bytes, capacity_bytes   of its disk; a capacity of 0 is not known
+ *     used_bytes          an estimate of its data and log, without preallocated space
+ *     capacity_bytes      that plus the free space of its disk; 0: not known
  *   ranges[]              the clock's group, then the ranges in the order of their keys
  *     id
  *     clock               true for the clock's group; else absent
  *     from, to            keys as `cairn range list` prints them; `to` is exclusive, "" is no
  *                         bound, and a long one ends in an ellipsis
- *     contents            its tables and indexes (range_names.h); absent if none is known
+ *     contents, names[]   its tables and indexes (range_names.h): a summary, and all of them;
+ *                         absent if none is known
  *     state               "settled", "moving", "under_replicated", "leaderless"
- *     leader              id of a node; 0: none
+ *     leader              id of a node; 0: none, or no majority of its voters has answered
  *     wanted              with fewer voters up it is under-replicated
  *     size_bytes          of keys and values, before compression
  *     size_is_guess       true while its leader has not measured it, and it may be far larger;
@@ -34,7 +36,16 @@
  *       lag               entries of the leader's log that it lacks; null if no leader knows
  *   statements[]          the most expensive first (top_statements.h)
  *     id                  its rank, from 1
- *     query, calls, rows, retries, total_us
+ *     query, calls, rows, retries, total_us, max_us
+ *   slowest[]             the same, by max_us
+ *   sessions[]            busy_sessions.h; absent, like the next two, if they are not known yet
+ *     id, node            its pid, and its gateway
+ *     user, database, state, query   as in pg_stat_activity
+ *     truncated           the query has the maximum length, so its end is probably missing
+ *     elapsed_us          how long it has been in this state
+ *     awaits_lock, blockers[]        the pids may be missing although it waits
+ *   sessions_omitted      how many more sessions are busy
+ *   sessions_missing_nodes   how many nodes have not listed their sessions
  *   gaps                  how many stretches of keys are in no range that anybody has reported
  *   events[]              the newest first; cluster_feed.h says what the fields mean for each kind
  *     id, range, clock, node, other, text, more
@@ -46,6 +57,7 @@
 #ifndef CAIRN_CLUSTER_JSON_H
 #define CAIRN_CLUSTER_JSON_H
 
+#include "busy_sessions.h"
 #include "cluster_feed.h"
 #include "range_names.h"
 #include "top_statements.h"
@@ -58,6 +70,7 @@ struct cluster_json {
     uint64_t refresh_ms;
     const Cairn__NamedSpans *names;          /* may be NULL, and may change between parts */
     const struct top_statements *statements; /* likewise */
+    const struct busy_sessions *sessions;    /* likewise */
 
     struct feed_comparison comparison;
     size_t ranges_written, gaps;

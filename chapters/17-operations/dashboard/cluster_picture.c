@@ -34,6 +34,18 @@ bool picture_replica_is_up(const struct cluster_picture *picture,
     return node ? node->answered && node->storage <= STORAGE_LOW : replica->active;
 }
 
+uint64_t picture_range_leader(const struct cluster_picture *picture,
+                              const struct census_range *range) {
+    size_t voters = 0, silent = 0;
+    for (size_t i = 0; i < range->replica_count; i++) {
+        const struct picture_node *node = picture_find_node(picture, range->replicas[i].node_id);
+        if (range->replicas[i].learner) continue;
+        voters++;
+        silent += node && !node->answered;
+    }
+    return 2 * silent < voters ? range->leader : 0;
+}
+
 size_t picture_wanted_voters(const struct cluster_picture *picture,
                              const struct census_range *range) {
     size_t voters = 0;
@@ -51,7 +63,7 @@ enum range_condition picture_range_condition(const struct cluster_picture *pictu
         else if (picture_replica_is_up(picture, &range->replicas[i]))
             voters_up++;
     }
-    if (range->leader == 0) return RANGE_LEADERLESS;
+    if (picture_range_leader(picture, range) == 0) return RANGE_LEADERLESS;
     if (voters_up < picture_wanted_voters(picture, range)) return RANGE_UNDER_REPLICATED;
     return learners > 0 || range->changing ? RANGE_MOVING : RANGE_SETTLED;
 }

@@ -42,6 +42,10 @@ const struct census_range *picture_find_range(const struct cluster_picture *pict
  * is too new to be in the picture, the leader is believed. */
 bool picture_replica_is_up(const struct cluster_picture *picture,
                            const struct census_replica *replica);
+/* 0 if it has none, or if no majority of its voters has answered: a quiesced leader takes many
+ * seconds to notice that. */
+uint64_t picture_range_leader(const struct cluster_picture *picture,
+                              const struct census_range *range);
 /* How many voters have to be up for the range to lack nothing: all that it has, and at least three
  * where there are three nodes. */
 size_t picture_wanted_voters(const struct cluster_picture *picture,

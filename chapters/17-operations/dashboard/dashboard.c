@@ -8,6 +8,7 @@
 
 #include "cluster_json.h"
 #include "fault_tolerance.h"
+#include "json_string.h"
 #include "mem.h"
 #include "range_names.h"
 
@@ -16,6 +17,8 @@ enum { REFRESH_MS = 1000, RANGES_PER_REFRESH = 2500 };
 /* After this long, a document is written with the SQL details of the previous one. */
 #define DETAILS_WAIT_NS (500 * NS_PER_MS)
 #define DETAILS_POLL_NS (5 * NS_PER_MS)
+/* An open page asks again at most this long after the document has become old. */
+#define VIEWER_WAIT_NS (2 * NS_PER_S)
 
 /* Invariant 3. With trusted types a script of ours could not turn a key into HTML if it tried. */
 #define HEADERS                                                                                    \
@@ -42,6 +45,8 @@ struct dashboard {
     struct look last, next;
     struct cluster_feed feed;
     struct top_statements statements;
+    struct busy_sessions sessions;
+    struct error expulsion; /* OK while the node is a member */
     struct cluster_json json;
     struct env_timer next_part;
     struct buf document; /* complete only while RESTING */
@@ -59,13 +64,16 @@ static void look_deinit(struct look *look) {
 
 static void write_part(void *arg) {
     struct dashboard *dashboard = arg;
-    if ((range_names_is_loading(dashboard->sources.names) || dashboard->statements.poll) &&
-        env_now_ns(dashboard->env) < dashboard->details_due_ns) {
+    bool is_loading = range_names_is_loading(dashboard->sources.names) ||
+                      dashboard->statements.poll || dashboard->sessions.poll;
+    if (is_loading && env_now_ns(dashboard->env) < dashboard->details_due_ns) {
         env_timer_start(dashboard->env, &dashboard->next_part,
                         env_deadline_ns(dashboard->env, DETAILS_POLL_NS));
         return;
     }
     dashboard->json.names = range_names_spans(dashboard->sources.names);
+    dashboard->json.sessions =
+        busy_sessions_are_current(&dashboard->sessions) ? &dashboard->sessions : NULL;
     if (!cluster_json_continue(&dashboard->json, &dashboard->document)) {
         env_timer_start(dashboard->env, &dashboard->next_part, env_deadline_ns(dashboard->env, 1));
         return;
@@ -150,6 +158,15 @@ bool dashboard_count_may_fail(struct dashboard *dashboard, size_t *out) {
     return true;
 }
 
+void dashboard_expel(struct dashboard *dashboard, const struct error *reason) {
+    dashboard->expulsion = *reason;
+}
+
+bool dashboard_has_farewell(const struct dashboard *dashboard) {
+    return dashboard->expulsion.status != STATUS_OK && dashboard->last.census &&
+           env_now_ns(dashboard->env) < dashboard->fresh_until_ns + VIEWER_WAIT_NS;
+}
+
 /* ---- pages ---------------------------------------------------------------------------------- */
 
 static unsigned write_document(void *arg, struct buf *body) {
@@ -158,11 +175,19 @@ static unsigned write_document(void *arg, struct buf *body) {
         buf_append_string(body, "{\"trouble\":\"it does not belong to a cluster yet\"}\n");
         return 503;
     }
+    if (dashboard->expulsion.status != STATUS_OK) {
+        buf_append_string(body, "{\"expelled\":true,\"trouble\":");
+        json_string_append(body, slice_of_string(dashboard->expulsion.message));
+        buf_append_string(body, "}\n");
+        return 503;
+    }
     if (refresh(dashboard)) {
         counter_add(dashboard->looks, 1);
         range_names_refresh(dashboard->sources.names);
-        if (dashboard->sources.sql)
+        if (dashboard->sources.sql) {
             top_statements_refresh(&dashboard->statements, dashboard->sources.sql);
+            busy_sessions_refresh(&dashboard->sessions, dashboard->sources.sql);
+        }
         dashboard->details_due_ns = env_deadline_ns(dashboard->env, DETAILS_WAIT_NS);
     }
     if (dashboard->phase != RESTING) return HTTP_LATER;
@@ -216,12 +241,18 @@ void dashboard_attach(struct dashboard *dashboard, const struct dashboard_source
     dashboard->phase = RESTING;
 }
 
+void dashboard_end_polls(struct dashboard *dashboard) {
+    if (!dashboard) return;
+    top_statements_deinit(&dashboard->statements);
+    busy_sessions_deinit(&dashboard->sessions);
+}
+
 void dashboard_free(struct dashboard *dashboard) {
     if (!dashboard) return;
     env_timer_stop(&dashboard->next_part);
     look_deinit(&dashboard->last);
     look_deinit(&dashboard->next);
-    top_statements_deinit(&dashboard->statements);
+    dashboard_end_polls(dashboard);
     buf_deinit(&dashboard->document);
     mem_free(dashboard);
 }

@@ -2,7 +2,7 @@
  *
  *   GET /               the page; it and its files (embed/) are part of the program
  *   GET /cluster.json   what it shows (cluster_json.h); 503 and {"trouble": why} before this node
- *                       belongs to a cluster
+ *                       belongs to a cluster, and also "expelled": true when it no longer does
  *
  * Invariants
  *  1. While nobody asks, nothing is done.
@@ -25,6 +25,8 @@ struct dashboard;
 struct dashboard *dashboard_new(struct env *env, struct metrics *metrics, struct http_pages *http);
 /* After the server, and before any of its sources. NULL is fine. */
 void dashboard_free(struct dashboard *dashboard);
+/* Call it before the SQL server is freed, if the dashboard outlives that. NULL is fine. */
+void dashboard_end_polls(struct dashboard *dashboard);
 
 struct dashboard_sources {
     uint64_t node_id;
@@ -42,5 +44,9 @@ void dashboard_attach(struct dashboard *dashboard, const struct dashboard_source
 /* The document's `may_fail`. False: a new document is being made, and http_server_resume will be
  * called. Only after dashboard_attach. */
 bool dashboard_count_may_fail(struct dashboard *dashboard, size_t *out);
+/* The cluster has removed or rejected this node. From now on, the page shows only the reason. */
+void dashboard_expel(struct dashboard *dashboard, const struct error *reason);
+/* Whether an open page may still come for that reason. False a few seconds later. */
+bool dashboard_has_farewell(const struct dashboard *dashboard);
 
 #endif

@@ -189,12 +189,18 @@ static size_t count_starting_before(const Cairn__NamedSpans *spans, struct slice
     return low;
 }
 
+size_t range_names_find(const Cairn__NamedSpans *spans, struct slice start, struct slice end,
+                        size_t *first) {
+    *first = 0;
+    if (!spans) return 0;
+    *first = count_starting_before(spans, start);
+    if (*first > 0 && slice_compare(rpc_slice(spans->spans[*first - 1]->end), start) > 0) --*first;
+    return end.len > 0 ? count_starting_before(spans, end) : spans->n_spans;
+}
+
 void range_names_print(const Cairn__NamedSpans *spans, struct slice start, struct slice end,
                        struct buf *out) {
-    if (!spans) return;
-    size_t first = count_starting_before(spans, start);
-    size_t limit = end.len > 0 ? count_starting_before(spans, end) : spans->n_spans;
-    if (first > 0 && slice_compare(rpc_slice(spans->spans[first - 1]->end), start) > 0) first--;
+    size_t first, limit = range_names_find(spans, start, end, &first);
     for (size_t i = first; i < limit && i < first + NAMES_SHOWN; i++)
         buf_printf(out, "%s%s", i > first ? ", " : "", spans->spans[i]->name);
     if (limit > first + NAMES_SHOWN) buf_printf(out, " and %zu more", limit - first - NAMES_SHOWN);

@@ -25,6 +25,9 @@ bool range_names_is_loading(const struct range_names *names);
 /* The result of the last successful read, valid during this step of the loop; or NULL. */
 const Cairn__NamedSpans *range_names_spans(const struct range_names *names);
 
+/* Finds the spans that overlap [start, end): from *first up to, but excluding, the result. */
+size_t range_names_find(const Cairn__NamedSpans *spans, struct slice start, struct slice end,
+                        size_t *first);
 /* Appends the first names in [start, end): "a@a_pkey, a@a_idx, b and 4 more". An empty `end` is no
  * bound. Appends nothing if `spans` is NULL. Pure. */
 void range_names_print(const Cairn__NamedSpans *spans, struct slice start, struct slice end,

@@ -1,4 +1,4 @@
-/* top_statements.h - the statements that have taken the most time, for the dashboard.
+/* top_statements.h - the statements that have taken the most time, in total and in one call.
  *
  * These are the entries of pg_stat_statements, summed over nodes, roles and databases. Show them
  * only to superusers and pg_monitor. On the loop; nothing suspends. */
@@ -14,15 +14,16 @@ struct sql_server;
 
 /* Zero-filled is empty. */
 struct top_statements {
-    Cairn__StatementStats items[TOP_STATEMENTS_MAX]; /* the most expensive first */
-    size_t count;
-    struct statement_poll *poll; /* NULL unless nodes are being asked */
+    Cairn__StatementStats by_total[TOP_STATEMENTS_MAX], by_slowest_call[TOP_STATEMENTS_MAX];
+    size_t count;    /* of each list */
+    struct co *poll; /* NULL unless nodes are being asked */
+    struct sql_server *sql;
     uint64_t fresh_until_ns;
 };
 
-/* Asks all nodes, unless the items are recent. A node that does not answer in time is left out. */
+/* Asks all nodes, unless the lists are recent. A node that does not answer in time is left out. */
 void top_statements_refresh(struct top_statements *top, struct sql_server *sql);
-/* Call it before the SQL server's peers are freed. */
+/* Call it before the SQL server is freed. */
 void top_statements_deinit(struct top_statements *top);
 
 #endif

@@ -82,7 +82,8 @@ static unsigned check_page(void *arg, const struct stream *stream, struct slice 
     switch (status) {
     case STATUS_OK:
         if (identity.rights & right) return 200;
-        return refuse_page(body, 403,
+        /* Only after a 401 does a browser offer to sign in as another user. */
+        return refuse_page(body, slice_equal(path, SLICE_LITERAL("/")) ? 401 : 403,
                            right == RIGHT_MONITOR
                                ? "permission denied: this page requires membership in pg_monitor"
                                : "permission denied");

@@ -68,6 +68,7 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
         uint64_t lag = group.commit > said->applied_index ? group.commit - said->applied_index : 0;
         uint32_t storage = all->nodes[i]->storage;
         group.voters_up++;
+        group.voters_connected += !all->nodes[i]->cut_off;
         group.voters_storing += storage != STORAGE_FULL;
         group.voters_syncing += !node_disk_hangs(all->nodes[i]);
         group.voters_leading += storage != STORAGE_LOW && storage != STORAGE_FULL;

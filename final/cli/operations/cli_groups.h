@@ -16,9 +16,10 @@ struct cli_group {
     size_t voters_up;      /* those of them that have told of the group */
     uint64_t lag;          /* committed entries that the slowest of these has not applied */
     /* Of the voters that are up, by their storage_state: */
-    size_t voters_storing; /* accept writes as followers */
-    size_t voters_syncing; /* whose disks do not hang */
-    size_t voters_leading; /* would accept writes as the leader */
+    size_t voters_connected; /* are not cut off from the majority */
+    size_t voters_storing;   /* accept writes as followers */
+    size_t voters_syncing;   /* whose disks do not hang */
+    size_t voters_leading;   /* would accept writes as the leader */
 };
 
 /* What one node has of them. */

@@ -3,7 +3,7 @@
  *
  * For the page, where the system's library cannot be linked; tests/live holds it to what that
  * library does. Only what the .proto files of the tree use: proto3, no oneofs, and of the scalars
- * enums, bool, uint32, sint32, uint64 and fixed64. Unknown fields are skipped, not kept.
+ * enums, bool, uint32, sint32, int64, uint64 and fixed64. Unknown fields are skipped, not kept.
  *
  * The format: https://protobuf.dev/programming-guides/encoding */
 #include <assert.h>
@@ -23,6 +23,7 @@ static ProtobufCWireType wire_type(ProtobufCType type) {
     case PROTOBUF_C_TYPE_ENUM:
     case PROTOBUF_C_TYPE_UINT32:
     case PROTOBUF_C_TYPE_SINT32:
+    case PROTOBUF_C_TYPE_INT64:
     case PROTOBUF_C_TYPE_UINT64:
         return PROTOBUF_C_WIRE_TYPE_VARINT;
     case PROTOBUF_C_TYPE_FIXED64:

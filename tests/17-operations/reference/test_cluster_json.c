@@ -140,6 +140,16 @@ TEST("4", 0, a_learner_does_not_make_up_for_a_silent_voter) {
     scene_free(scene);
 }
 
+TEST("4", 0, a_leader_without_a_majority_is_not_shown_as_one) {
+    struct scene *scene = scene_new(1);
+    look(scene);
+    scene->nodes[1].answered = scene->nodes[2].answered = false;
+    look(scene);
+    assert_says(scene, "'state':'leaderless','leader':0,");
+    assert_says(scene, "'kind':'leaderless','range':10,'node':0,'other':1,");
+    scene_free(scene);
+}
+
 TEST("4", 0, one_replica_is_enough_only_where_there_are_no_three_nodes) {
     struct scene *scene = scene_new(1);
     scene->ranges[0].replica_count = 1;

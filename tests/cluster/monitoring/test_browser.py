@@ -6,9 +6,10 @@ import made_up
 from cairntest.browser import ENTER, Browser
 from cairntest.check import equal, say, soak, within
 from cairntest.processes import Cluster
-from helpers.dashboard import HOSTILE_KEY
+from helpers.dashboard import HOSTILE_KEY, lock_wait, partitionable_cluster
 
 END, LEFT, ESCAPE = "\ue010", "\ue012", "\ue00c"
+UNKNOWN = "The state of the cluster is unknown."
 
 
 def watch(browser, node):
@@ -76,20 +77,114 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
 
         survivor = cluster[6 - dying.number - watcher.number]
         survivor.kill()
-        await_text(browser, "#verdict", "The database is unavailable.")
-        await_text(browser, "#remedy", "reconnect node {} or {}.".format(*sorted((dying.number, survivor.number))))
+        await_text(browser, "#verdict", f"Node {watcher.number} cannot reach nodes")
+        await_text(browser, "#remedy", "needs node {} or {}.".format(*sorted((dying.number, survivor.number))))
+        equal(["no leader"] * 6, each(browser, "#tiles .tile .state"))
         survivor.start()
         await_text(browser, "#verdict", "The database is still serving.")
         equal([""], each(browser, "#remedy"))
 
         watcher.process.send_signal(signal.SIGSTOP)  # worse than a death: nothing refuses the request
         await_text(browser, "#silence", "is not answering")
+        equal([UNKNOWN], each(browser, "#verdict"))
         equal([f"http://127.0.0.1:{node.port}/" for node in (survivor, dying)], each(browser, "#others a", "one.href"))
         within(each(browser, "[data-mark=silence] title")[-1], f"Node {watcher.number} stopped answering")
         assert each(browser, "#chart .gap")
         watcher.process.send_signal(signal.SIGCONT)
         browser.wait("document.querySelector('#silence').textContent === ''", "the node's return")
         equal([], each(browser, "#others a"))
+
+
+@soak("CLUSTER_BROWSER")
+def a_paused_page_knows_no_state_and_keeps_its_alarm():
+    with Cluster(nodes=1) as cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        browser.click("#pause")
+        equal([UNKNOWN], each(browser, "#verdict"))
+        browser.click("#pause")
+        await_text(browser, "#verdict", "The cluster is healthy.")
+        cluster[1].kill()
+        await_text(browser, "#silence", "is not answering")
+        browser.click("#pause")
+        within(" ".join(each(browser, "#silence, #verdict")), "is not answering", UNKNOWN)
+
+
+@soak("CLUSTER_BROWSER")
+def a_request_that_waits_for_a_password_is_not_abandoned():
+    """A headless browser shows no prompt, so the test holds the request as a prompt would."""
+    with Cluster(nodes=1) as cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        browser.script("""const ask = fetch;
+            window.probes = 0;
+            window.fetch = async (path, options) => {
+              if (path !== "cluster.json") return ask(path, options).finally(() => probes++);
+              window.held = options.signal;
+              await new Promise((resolve) => window.closePrompt = resolve);
+              return new Response("authentication failed", { status: 401 });
+            };""")
+        browser.wait("probes >= 2 || window.held?.aborted", "eight seconds")
+        equal([False, "", UNKNOWN], [browser.script("return held.aborted"), *each(browser, "#silence, #verdict")])
+        browser.script("closePrompt()")
+        await_text(browser, "#silence", "authentication failed. Reload the page to sign in.")
+        equal(["true"], each(browser, "#pause", "one.ariaPressed"), "a cancelled prompt is not opened again")
+
+
+@soak("CLUSTER_BROWSER")
+def a_node_that_is_cut_off_claims_no_outage():
+    cluster, isolate = partitionable_cluster()
+    with cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        isolate(cluster[1])
+        await_text(browser, "#verdict", "Node 1 cannot reach nodes 2 and 3.")
+        cluster[2].await_serving()
+        within(each(browser, "#remedy")[0], "may still be serving", "Do not stop or restart a node that is running.")
+        equal([f"http://127.0.0.1:{cluster[k].port}/" for k in (2, 3)], each(browser, "#others a", "one.href"))
+        equal(["unreachable"] * 2, each(browser, ".node.down .health"))
+        isolate()
+        await_text(browser, "#verdict", "The cluster is healthy.")
+
+
+@soak("CLUSTER_BROWSER")
+def the_page_of_a_removed_node_says_so():
+    with Cluster() as cluster, Browser() as browser:
+        watch(browser, cluster.add())
+        equal(0, *cluster.cairn("node", "remove", 4))
+        cluster[4].await_end()
+        browser.script("window.failures = 0; const ask = fetch;"
+                       "window.fetch = (...all) => ask(...all).catch((error) => { failures++; throw error; })")
+        browser.wait("failures > 1", "requests to the stopped node")
+        within(" ".join(each(browser, "#silence, #verdict")), "node 4 was removed from the cluster", UNKNOWN)
+
+
+@soak("CLUSTER_BROWSER")
+def lock_waits_slow_calls_and_tables_are_found():
+    with Cluster() as cluster, Browser() as browser, cluster[1].connect() as client:
+        client.run("".join(f"CREATE TABLE t{k} (id int PRIMARY KEY, v text);" for k in range(4)))
+        client.run('CREATE TABLE "Accounts" (id int PRIMARY KEY); INSERT INTO t0 VALUES (1)')
+        home = watch(browser, cluster[1])
+        waiting = f"UPDATE t0 SET v = '<img src=x>\u202e' || '\u05d0' || '\u05d1' || '{'long ' * 300}' WHERE id = 1"
+        with lock_wait(cluster[2], cluster[3], "BEGIN; UPDATE t0 SET v = ''", waiting) as (holder_pid, _):
+            await_text(browser, "#sessions", f"waits for pid {holder_pid}")
+            await_text(browser, "#sessions", "idle in transaction; blocks 1 session")
+            await_text(browser, "#remarks", "1 session is waiting for a lock.")
+            holder, waiter = each(browser, "#sessions td:last-child")
+            equal("UPDATE t0 SET v = ''", holder)
+            assert "<img src=x><U+202E>" in waiter and waiter.endswith(" ..."), waiter
+            alef, bet = each(browser, "#sessions bdi", "one.getBoundingClientRect().toJSON()")
+            assert (alef["top"], alef["left"]) < (bet["top"], bet["left"]), "right-to-left strings keep their order"
+        await_text(browser, "#sessions-note", "Nothing is running.")
+
+        browser.type("#search", "aCCounts")
+        await_text(browser, "#tiles", "Accounts@Accounts_pkey")
+        equal(1, len(each(browser, "#tiles .tile")))
+
+        often, rare = ({"id": 1, "query": name, "calls": 1, "rows": 0, "retries": 0, "total_us": 9, "max_us": 9}
+                       for name in ("often", "rare"))
+        show(browser, {**made_up.cluster(3, 4), "statements": [often], "slowest": [rare]})
+        equal(["often"], each(browser, "#statements td:last-child"))
+        browser.click("#by-slowest")
+        equal(["rare"], each(browser, "#statements td:last-child"))
+        equal([], each(browser, "main img") + browser.complaints(home))
 
 
 @soak("CLUSTER_BROWSER")
@@ -134,11 +229,11 @@ def an_outage_names_the_nodes_that_would_end_it():
         within(each(browser, "#remarks")[0], "Nodes 2 and 4 are not answering.")
         equal("The database is waiting for an election. ", verdict("1", "123", "234", "234", "567"))
         equal("Part of the database is waiting for an election. ", verdict("5", "123", "234", "234", "567"))
-        within(verdict("237", "123", "145", "145", "567"), "The database is unavailable.", "node 2 or 3.")
-        within(verdict("234", "156", "12345", "156", "567"), "The database is unavailable.", "node 2 or 3 or 4.")
-        within(verdict("567", "123", "123", "156", "167"), "The database is unavailable.", "any 2 of nodes 5, 6 and 7.")
-        within(verdict("56", "123", "123", "123", "567"), "Part of the database", "node 5 or 6.")
-        within(verdict("567", "123", "123", "123", "124", gaps=1), "Part of the database", "reconnect nodes 5, 6 and 7.")
+        within(verdict("237", "123", "145", "145", "567"), "Node 1 cannot reach nodes 2, 3 and 7.", "node 2 or 3.")
+        within(verdict("234", "156", "12345", "156", "567"), "Node 1 cannot reach nodes", "node 2 or 3 or 4.")
+        within(verdict("567", "123", "123", "156", "167"), "Node 1 cannot reach nodes", "any 2 of nodes 5, 6 and 7.")
+        within(verdict("56", "123", "123", "123", "567"), "cannot reach part of the data", "node 5 or 6.")
+        within(verdict("567", "123", "123", "123", "124", gaps=1), "cannot reach part of the data", "needs nodes 5, 6 and 7.")
 
 
 @soak("CLUSTER_BROWSER")
@@ -166,7 +261,7 @@ def hostile_text_stays_text_and_fits_a_phone():
         document["nodes"][0].update(locality=HOSTILE_KEY * 4, address=HOSTILE_KEY * 2, standing="draining",
                                     version=HOSTILE_KEY * 2)
         show(browser, document)
-        browser.script(f"view.showLink('lost', '', 'gone', {json.dumps(document['nodes'][:2])})")
+        browser.script(f"view.showAlarm('gone', {json.dumps(document['nodes'][:2])})")
         equal(["http://127.0.0.1:9002/"], each(browser, "#others a", "one.href"))
         assert_fits(browser, 360)
         equal([], each(browser, "main img, main script, dialog img"))

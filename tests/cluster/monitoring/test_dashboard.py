@@ -5,9 +5,9 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, slow, test, within
 from cairntest.processes import ROOT, Cluster, until
-from helpers.dashboard import HOSTILE_KEY, await_document, get
+from helpers.dashboard import HOSTILE_KEY, await_document, get, lock_wait, partitionable_cluster
 
 
 def is_settled(document):
@@ -96,6 +96,8 @@ def ranges_are_named_after_their_tables_and_indexes():
             other.query("CREATE TABLE u (v int); CREATE VIEW w AS TABLE u")
         client.query("CREATE SCHEMA s; CREATE TABLE s.h (id int PRIMARY KEY) WITH (hash_shards = 2); TRUNCATE t")
         check("(catalog)", "(etcd)", "-", "-", "-", "d.public.u, s.h@h_pkey, t@t_pkey and 1 more")
+        equal(["d.public.u", "s.h@h_pkey", "t@t_pkey", 't@by???"v'],
+              await_document(cluster[1], "a document", bool)["ranges"][-1]["names"])
 
 
 @test
@@ -110,3 +112,53 @@ def the_most_expensive_statements_of_all_nodes_are_listed():
         times = [one["total_us"] for one in top]
         equal((10, sorted(times, reverse=True)), (len(top), times))
         assert times[0] >= 200_000 and "secret" not in json.dumps(top), top
+
+
+@test
+def a_rare_slow_statement_is_listed_by_its_slowest_call():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as client:
+        client.run("".join(f"SELECT pg_sleep(0.01) AS c{k};" * 12 for k in range(10)))
+        client.run(f"SELECT pg_sleep(0.1) AS rare, '{'x' * 2000}'")
+        document = await_document(cluster[1], "the statement", lambda d: any(
+            one["query"] == "SELECT pg_sleep($1) AS rare, ..." and one["max_us"] >= 100_000 for one in d["slowest"]))
+        times = [one["max_us"] for one in document["slowest"]]
+        equal((10, sorted(times, reverse=True)), (len(times), times))
+
+
+@test
+def waiting_sessions_of_all_nodes_are_listed_with_their_blockers():
+    def check(holding, waiting, holder_state):
+        with lock_wait(cluster[2], cluster[3], holding, waiting) as (holder, waiter):
+            document = await_document(cluster[1], "the wait", lambda d: [(waiter, [holder]), (holder, [])] == [
+                (one["id"], one["blockers"]) for one in d.get("sessions", [])])
+            equal([(3, "active", waiting, True), (2, holder_state, holding.split("; ")[-1], False)],
+                  [(one["node"], one["state"], one["query"], one["awaits_lock"]) for one in document["sessions"]])
+            waited_us, idle_us = (one["elapsed_us"] for one in document["sessions"])
+            assert waited_us <= idle_us + 1e6 < 600e6, document["sessions"]
+
+    with Cluster() as cluster, cluster[1].connect() as idle:
+        idle.run("CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, '')")
+        check("BEGIN; UPDATE t SET v = 'a' WHERE id = 1", "UPDATE t SET v = 'b' WHERE id = 1", "idle in transaction")
+        check("SELECT pg_advisory_lock(7)", "SELECT pg_advisory_xact_lock(7)", "idle")
+        idle.run("BEGIN; CREATE ROLE r PASSWORD 'secret'")
+        cluster[3].kill()
+        await_document(cluster[1], "a silent node, and no password", lambda d: d.get("sessions_missing_nodes") == 1 and [
+            one["query"] for one in d["sessions"]] == ["CREATE ROLE r PASSWORD <redacted>"])
+
+
+@slow
+def status_tells_nodes_that_are_cut_off_from_nodes_that_it_cannot_reach():
+    def await_status(code, *phrases):
+        until(f"the status says {phrases}", lambda: (said := cluster.cairn("status"))[0] == code
+              and all(phrase in said[1] for phrase in phrases))
+
+    cluster, isolate = partitionable_cluster()
+    with cluster:
+        isolate(cluster[1])
+        await_status(0, "3 of 3 nodes up, no other may fail", "| cut off |")
+        isolate(*cluster.nodes)
+        await_status(1, "3 of 3 nodes up, but too few of them reach each other")
+        cluster[2].kill()
+        cluster[3].kill()
+        await_status(1, "1 of 3 nodes up, 2 unreachable from here", "or still serving", "| unreachable |",
+                     f"node 3 at 127.0.0.1:{cluster[3].port}", "do not stop or restart a running node")

@@ -229,7 +229,7 @@ def a_node_tells_load_balancers_whether_it_serves_and_monitors_what_it_did():
                         lambda: "the nodes that hold the system range do not answer" in page(cluster[3], "/health")[1])
         equal(503, page(cluster[3], "/health")[0])
         equal(0.0, metric(cluster[3], "cairn_healthy"))
-        equal(["down", "down"], [row["state"] for row in cluster.status().values()][:2])
+        equal(["unreachable"] * 2, [row["state"] for row in cluster.status().values()][:2])
 
 
 @test

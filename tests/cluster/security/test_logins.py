@@ -74,7 +74,8 @@ def etcdctl_and_curl_use_the_same_users():
     within(cluster.etcdctl("get", "stone", status=None), "user name is empty")
     equal("slate200", cluster.curl("/kv/stone", "-u", "ada:secret-ada"))
     equal("401", cluster.curl("/kv/stone")[-3:])
-    within(cluster.curl("/", "-u", "ada:secret-ada"), "requires membership in pg_monitor\n403")
+    within(cluster.curl("/", "-u", "ada:secret-ada"), "requires membership in pg_monitor\n401")
+    within(cluster.curl("/cluster.json", "-u", "ada:secret-ada"), "requires membership in pg_monitor\n403")
     equal("403", cluster.curl("/kv/stone", certificate="pg_monitor")[-3:])
     token = json.loads(cluster.curl("/v3/auth/authenticate", "-d", '{"name":"ada","password":"secret-ada"}')[:-3])
     equal("slate", run("curl", "-qsS", "--cacert", cluster.ca, "-H", f"Authorization: {token['token']}",

@@ -31,7 +31,7 @@ const tiles = (() => {
     const load = range.commands_per_s > 0 ? words.rate(range.commands_per_s) : "";
     return [
       el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
-      el("span.contents", el("bdi", range.contents ?? "")),
+      el("span.contents", setUserText(el("span"), range.contents ?? "")),
       el("span.keys", key(words.from(range)), key(words.to(range))),
       el("span.bottom", el("span.pebbles", ...byNode(range).map((replica) => pebble(range, replica))),
          el("span.figures", el("span", words.size(range)),
@@ -67,11 +67,18 @@ const tiles = (() => {
 
   // ---- all tiles ----
 
+  const matches = (text) => text.toLowerCase().includes(choice.text);
+
   function isChosen(range) {
     if (choice.unsettled && range.state === "settled") return false;
     if (choice.node && !range.replicas.some((replica) => replica.node === choice.node)) return false;
-    return String(range.id) === choice.text || words.span(range).includes(choice.text) ||
-           range.contents?.includes(choice.text);
+    return String(range.id) === choice.text || matches(words.span(range)) || range.names?.some(matches);
+  }
+
+  // A tile has room for few names, so it shows those that were searched for.
+  function withFoundNames(range) {
+    const found = choice.text && range.names?.filter(matches).join(", ");
+    return found ? { ...range, contents: found } : range;
   }
 
   function createTile() {
@@ -82,7 +89,7 @@ const tiles = (() => {
 
   // Returns the tiles whose placement is new.
   function drawAll() {
-    const chosen = cluster.ranges.filter(isChosen), changed = [];
+    const chosen = cluster.ranges.filter(isChosen).map(withFoundNames), changed = [];
     const compact = choice.compact || chosen.length > CARDS_MAX;
     grid.classList.toggle("compact", compact);
     reconcile(grid, chosen, createTile, (tile, range) => {
@@ -121,7 +128,7 @@ const tiles = (() => {
     if (!range) return body.replaceChildren(el("p", "No node reports this range any more."));
     const keys = range.clock ? [] : [["from", el("bdi", words.from(range))],
                                      ["up to", el("bdi", words.to(range))]];
-    if (range.contents) keys.unshift(["contents", el("bdi", range.contents)]);
+    if (range.names) keys.unshift(["contents", setUserText(el("span"), range.names.join(", "))]);
     const head = ["node", "role", "entries behind", "place"].map((name) => el("th", name));
     setText(byId("details-title"), words.name(range));
     body.replaceChildren(
@@ -163,7 +170,7 @@ const tiles = (() => {
     dialog.showModal();
   });
   dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close());
-  byId("search").addEventListener("input", ({ target }) => choose({ text: target.value.trim() }));
+  byId("search").addEventListener("input", ({ target }) => choose({ text: target.value.trim().toLowerCase() }));
   byId("compact").addEventListener("click", () => choose({ compact: !choice.compact }));
   byId("only-unsettled").addEventListener("click", () => choose({ unsettled: !choice.unsettled }));
 

@@ -31,6 +31,16 @@ function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+// Keeps a statement or a name in the order in which it was written. Right-to-left words are
+// isolated, and the characters that change the direction are shown as code points.
+function setUserText(element, text) {
+  text = text.replace(/[\p{Bidi_Control}\x1c-\x1e\x85\u2029]/gu, (control) =>
+    `<U+${control.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}>`);
+  if (element.textContent === text) return element;
+  element.replaceChildren(...text.split(/([^\0-\x7f]+)/).map((part, at) => at % 2 ? el("bdi", part) : part));
+  return element;
+}
+
 // Gives `parent` one child for each item, in order. An item keeps its element from one document to
 // the next, and with it the focus and any animation under way.
 function reconcile(parent, items, create, update = () => {}) {
@@ -64,18 +74,22 @@ const sum = (items, of) => items.reduce((total, item) => total + of(item), 0);
 
 const view = (() => {
   const STONES = 7, MANY_NODES = 12, MAP_ROW = 30;
+  let shown = null, shownAt = 0, isOutage = false; // of the last document; the time is this machine's
 
-  function showSummary(cluster) {
-    const { mood, headline, remedy, remarks } = words.verdict(cluster);
-    const up = cluster.nodes.filter((node) => node.answered).length;
+  function showVerdict({ mood, headline, remedy, remarks }) {
     document.body.dataset.mood = mood;
     document.title = mood === "well" ? "Cairn" : `${headline} · Cairn`;
     setText(byId("verdict"), headline);
     setText(byId("remedy"), remedy);
     setText(byId("remarks"), remarks);
+  }
+
+  function showSummary(cluster) {
+    const up = cluster.nodes.filter((node) => node.answered).length;
+    showVerdict(words.verdict(cluster));
     byId("totals").replaceChildren(...facts([
-      ["nodes up", `${up} of ${cluster.nodes.length}`],
-      ["more may fail", words.number(cluster.may_fail)],
+      [isOutage ? "nodes answer" : "nodes up", `${up} of ${cluster.nodes.length}`],
+      ["more may fail", isOutage ? "?" : words.number(cluster.may_fail)],
       ["ranges", words.number(cluster.ranges.filter((range) => !range.clock).length)],
       ["of data", words.bytes(sum(cluster.ranges, (range) => range.size_bytes))],
       ["commands", words.rate(sum(cluster.ranges, (range) => range.commands_per_s))],
@@ -132,7 +146,7 @@ const view = (() => {
       stone.classList.toggle("laid", level < height));
     card.classList.toggle("down", !node.answered || Boolean(node.storage));
     card.querySelector(".badges").replaceChildren(
-      el("span.badge.health", words.health(node),
+      el("span.badge.health", words.health(node, isOutage),
          node.uptime_ms !== null && ` ${words.duration(node.uptime_ms)}`),
       ...(node.gateway ? [el("span.badge.standing", "gateway")] : []),
       ...(node.standing === "active" ? [] : [el("span.badge.standing", node.standing)]));
@@ -145,7 +159,7 @@ const view = (() => {
       ["leads", words.number(node.leads)],
       ["load", node.answered ? words.rate(node.load) : "–"],
       ["CPU", node.answered ? `${node.cpu_percent}%` : "–"],
-      ["disk", words.bytes(node.used_bytes)],
+      ["disk free", node.answered && node.capacity_bytes ? words.bytes(node.capacity_bytes - node.used_bytes) : "–"],
     ]));
   }
 
@@ -175,7 +189,7 @@ const view = (() => {
     card.classList.toggle("down", up === 0);
     card.replaceChildren(
       el("h3", el("bdi", name)),
-      el("p.badges", el("span.badge.health", up ? `${up} of ${members.length} up` : "down"),
+      el("p.badges", el("span.badge.health", up ? `${up} of ${members.length} up` : isOutage ? "unreachable" : "down"),
          ...badges.map((text) => text && el("span.badge.standing", text))),
       el("dl", ...facts([
         ["node IDs", ids.join(", ")],
@@ -239,10 +253,28 @@ const view = (() => {
   }
 
   // Cells are updated in place, so that a selection survives.
-  function showStatements(statements) {
-    reconcile(byId("statements"), statements, () => el("tr"), (row, { query, calls, rows, retries, total_us }) =>
-      [words.elapsed(total_us), words.elapsed(total_us / (calls || 1)), ...[calls, rows, retries].map(words.number), query]
-        .forEach((text, column) => setText(row.cells[column] ?? row.insertCell(), text)));
+  const fillRow = (row, texts) => texts.forEach((text, at) => setUserText(row.cells[at] ?? row.insertCell(), text));
+
+  function showStatements() {
+    const statements = byId("by-slowest").ariaPressed === "true" ? shown.slowest : shown.statements;
+    reconcile(byId("statements"), statements ?? [], () => el("tr"), (row, { query, calls, rows, retries, total_us, max_us }) =>
+      fillRow(row, [...[total_us, total_us / (calls || 1), max_us].map(words.elapsed),
+                    ...[calls, rows, retries].map(words.number), query]));
+  }
+
+  // The sessions that block others without waiting themselves come first: they are the cause.
+  function showSessions(cluster) {
+    const sessions = (cluster.sessions ?? []).map((session) => {
+      const blocked = cluster.sessions.filter(({ blockers }) => blockers.includes(session.id)).length;
+      return { ...session, blocked, isCause: blocked > 0 && !session.awaits_lock };
+    }).sort((a, b) => b.isCause - a.isCause);
+    setText(byId("sessions-note"), words.sessions(cluster));
+    reconcile(byId("sessions"), sessions, () => el("tr"), (row, session) => {
+      const { id, node, user, database, query, truncated, elapsed_us: us } = session;
+      row.className = session.isCause ? "blocks" : session.awaits_lock ? "waits" : "";
+      fillRow(row, [us < 60e6 ? words.elapsed(us) : words.duration(us / 1000), words.session(session, session.blocked),
+                    String(id), String(node), user, database, truncated ? `${query} ...` : query]);
+    });
   }
 
   // A leader that hands over leaves a gap of milliseconds, and a rebalance has hundreds of them. So
@@ -262,6 +294,7 @@ const view = (() => {
 
   function show(cluster) {
     excuseHandOvers(cluster);
+    [shown, shownAt, isOutage] = [cluster, Date.now(), Boolean(words.outage(cluster))];
     const nodes = withHoldings(cluster);
     document.querySelector("main").hidden = false;
     const mapWidth = byId("map").clientWidth; // now, while that needs no new layout
@@ -271,24 +304,38 @@ const view = (() => {
     showNodes(nodes);
     showMap(nodes, cluster.ranges.length, mapWidth);
     showEvents(cluster.events);
-    showStatements(cluster.statements ?? []);
+    showSessions(cluster);
+    showStatements();
     tiles.show(cluster);
   }
 
-  function createOther({ id, address, answered }) {
-    const link = el("a", `Open node ${id}`, !answered && " (was not answering)");
+  function createOther({ address }) {
+    const link = el("a");
     link.href = `//${address}/`;
     return el("li", link);
   }
 
-  // How fresh the picture is: "waiting", "live", "paused" or "lost". `others` are nodes to link to;
-  // one whose address is more than a host and a port gets no link.
-  function showLink(link, text, alarm = "", others = []) {
+  // How fresh the picture is: "waiting", "live", "paused" or "lost". Unless it is live, what is on
+  // the page stays, but must not pass for the present.
+  function showLink(link, text) {
     document.body.dataset.link = link;
     setText(byId("link"), text);
-    setText(byId("silence"), alarm);
-    reconcile(byId("others"), others.filter(({ address }) => /^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address)), createOther);
+    if (link === "live" || !shown) return;
+    showVerdict({ mood: "unknown", headline: "The state of the cluster is unknown.", remedy: "",
+                  remarks: `The rest of this page is as of ${words.clock(shownAt)}.` });
   }
 
-  return { show, showLink };
+  // `others` are nodes to link to; one whose address is more than a host and a port gets no link.
+  function showAlarm(alarm, others = []) {
+    setText(byId("silence"), alarm);
+    reconcile(byId("others"), others.filter(({ address }) => /^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address)), createOther,
+              (item, { id, answered }) => setText(item.firstChild, `Open node ${id}${answered ? "" : " (did not answer)"}`));
+  }
+
+  byId("by-slowest").addEventListener("click", ({ target }) => {
+    target.ariaPressed = target.ariaPressed !== "true";
+    showStatements();
+  });
+
+  return { show, showLink, showAlarm };
 })();

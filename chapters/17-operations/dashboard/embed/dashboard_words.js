@@ -30,9 +30,28 @@ const words = {
 
   // ---- nodes ----
 
-  health(node) {
+  // Without a majority, gossip's verdict on a node is only one side's.
+  health(node, isOutage) {
     if (node.answered) return node.storage ?? "up";
+    if (isOutage) return "unreachable";
     return { dead: "down", suspect: "suspected" }[node.health] ?? "unreachable";
+  },
+
+  // ---- sessions ----
+
+  // `blocked` is the number of sessions that wait for this one.
+  session({ state, awaits_lock, blockers }, blocked) {
+    const own = blockers.length > 0 ? `waits for pid ${blockers.join(", ")}`
+              : awaits_lock ? "waits for a lock" : state === "active" ? "running" : state;
+    return blocked > 0 ? `${own}; blocks ${words.count(blocked, "session")}` : own;
+  },
+
+  sessions({ sessions, sessions_omitted: omitted, sessions_missing_nodes: missing }) {
+    if (!sessions) return "Not known yet.";
+    return [sessions.length > 0 ? "From pg_stat_activity. An idle session shows its last statement."
+                                : `Nothing is running${missing > 0 ? " on the nodes that answer" : ""}.`,
+            omitted > 0 && `Not shown: ${words.count(omitted, "more session")}.`,
+            missing > 0 && `The sessions of ${words.count(missing, "node")} are unknown.`].filter(Boolean).join(" ");
   },
 
   // ---- ranges ----
@@ -68,6 +87,8 @@ const words = {
   // ---- the whole ----
 
   // {headline, remedy} if some range has no majority among the nodes that answer; otherwise null.
+  // A silent node may be dead, or serving beyond a network fault. Then a restart could stop the only
+  // majority, so neither an outage is claimed nor a restart advised.
   outage({ node: self, nodes, ranges, gaps }) {
     const silent = nodes.filter(({ answered, gateway }) => !answered && !gateway).map(({ id }) => id);
     const lost = ranges.map((range) => {
@@ -87,9 +108,12 @@ const words = {
                 : `${needed < ids.length ? `any ${needed} of ` : ""}nodes ${words.list(ids)}`;
     // The outage is total if an essential range is lost, or if all others are.
     const isWhole = essential.length < 2 || (gaps === 0 && lost.length === ranges.length - essential.length);
+    const others = silent.length > 4 ? `${silent.length} nodes`
+                 : `node${silent.length > 1 ? "s" : ""} ${words.list(silent)}`;
     return {
-      headline: isWhole ? "The database is unavailable." : "Part of the database is unavailable.",
-      remedy: `Node ${self} cannot reach a majority${isWhole ? "" : " for some ranges"}. Restart or reconnect ${which}.`,
+      headline: isWhole ? `Node ${self} cannot reach ${others}.` : `Node ${self} cannot reach part of the data.`,
+      remedy: `The database may still be serving through other nodes: open their pages. Node ${self} needs ${which}. ` +
+              "Start the nodes that have stopped, or repair the network. Do not stop or restart a node that is running.",
     };
   },
 
@@ -124,9 +148,9 @@ const words = {
     };
     if (cluster.gaps > 0 && !outage) said.push(["bad", "Some keys are unavailable."]);
     if (said.length === 0 && cluster.nodes.some(({ answered }) => !answered)) said.push(words.service(cluster));
-    ranges("bad", "leaderless", "has no leader", "have no leader");
+    if (!outage) ranges("bad", "leaderless", "has no leader", "have no leader");
     nodes("poor", (node) => !node.answered, "not answering");
-    ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
+    if (!outage) ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
     nodes("poor", (node) => node.storage === "damaged", "damaged");
     nodes("poor", (node) => node.storage === "disk full", "out of disk space");
     nodes("poor", (node) => node.storage === "low on disk", "low on disk space");
@@ -139,6 +163,8 @@ const words = {
                    cluster.ranges.every(({ state, leader }) => leader && state !== "under_replicated");
     if (said.length === 0) said.push(["well", "The cluster is healthy."]);
     if (isSafe) said.push(["well", "Every range has a leader and all its replicas."]);
+    const stuck = cluster.sessions?.filter(({ blockers, elapsed_us }) => blockers.length > 0 && elapsed_us > 1e6).length;
+    if (stuck) said.push(["busy", `${words.count(stuck, "session")} ${stuck === 1 ? "is" : "are"} waiting for a lock.`]);
     const [[mood, headline], ...rest] = said;
     return { mood, headline, remedy: outage?.remedy ?? "", remarks: rest.map(([, sentence]) => sentence).join(" ") };
   },
