@@ -12,13 +12,14 @@
 /* Bulk loads exceed the default limit a little, and small parts are rounded up. */
 enum { LARGE_BYTES = TXN_MAX_BUFFERED_BYTES + TXN_MAX_BUFFERED_BYTES / 4 };
 enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
+#define PREPARE_INTERVAL_MAX_NS (5 * NS_PER_S) /* between two parts of one transaction */
 
 /* Gateways recognize the refusal by this text, so it must not change. */
 #define LEADER_BUDGET_FULL "a leader has no memory left for large transactions"
 
 /* NULL if no budget applies to the part. */
-static const struct leader_budget *budget_of(const struct evaluation *evaluation,
-                                             const Cairn__TxnCommit *part) {
+static struct leader_budget *budget_of(const struct evaluation *evaluation,
+                                       const Cairn__TxnCommit *part) {
     const struct leader_commands *commands = evaluation->command->context;
     if (!commands->budget || evaluation->rehearsal) return NULL;
     const struct env *env = commands->mvcc->fences.env;
@@ -28,11 +29,20 @@ static const struct leader_budget *budget_of(const struct evaluation *evaluation
     return commands->budget;
 }
 
+static bool is_oldest(struct leader_budget *budget, uint64_t rank, uint64_t now_ns) {
+    if (rank > budget->oldest_rank && now_ns < budget->oldest_until_ns) return false;
+    budget->oldest_rank = rank;
+    budget->oldest_until_ns = now_ns + PREPARE_INTERVAL_MAX_NS;
+    return true;
+}
+
 enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                  struct error *error) {
-    const struct leader_budget *budget = budget_of(evaluation, part);
-    if (!budget || budget->limit_bytes == 0 || budget->usage.size_bytes < budget->limit_bytes)
-        return STATUS_OK;
+    struct leader_budget *budget = budget_of(evaluation, part);
+    if (!budget || budget->limit_bytes == 0) return STATUS_OK;
+    uint64_t kept_bytes =
+        is_oldest(budget, part->rank, evaluation_now_ns(evaluation)) ? 0 : budget->limit_bytes / 8;
+    if (budget->usage.size_bytes + kept_bytes < budget->limit_bytes) return STATUS_OK;
     return error_set(error, STATUS_TOO_LARGE, LEADER_BUDGET_FULL "; its limit is %" PRIu64 " bytes",
                      budget->limit_bytes);
 }

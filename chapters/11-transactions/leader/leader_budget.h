@@ -1,6 +1,6 @@
 /* leader_budget.h - limits the memory that large transactions use on the leader of their ranges.
  *
- * A prepared part stays in its leader's memory until it is decided, with a latch for each key. The
+ * A prepared part stays in its leader's memory until it is decided. The
  * gateways limit each transaction, but many gateways can send to one leader. Transactions that are
  * not large count towards the limit, and are never refused. Loop only. */
 #ifndef CAIRN_LEADER_BUDGET_H
@@ -14,11 +14,15 @@
 struct leader_budget {
     uint64_t limit_bytes; /* 0: none */
     struct store_held_usage usage;
+    /* The rank of the oldest large transaction that is preparing, and until when that is
+     * assumed. */
+    uint64_t oldest_rank, oldest_until_ns;
     uint64_t restore_after_ns; /* see leader_may_restore */
 };
 
 /* Call it from a PREPARE's `evaluate`, before the vote. TOO_LARGE: the transaction is large, and
- * the node's budget is used up. */
+ * the node's budget is used up. The last eighth is kept for the oldest such transaction, so that it
+ * can finish while the others abort. */
 enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                  struct error *error) MUST_CHECK;
 /* On the gateway: whether this error is a refusal by leader_admit_prepare. */
