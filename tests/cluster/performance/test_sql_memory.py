@@ -79,3 +79,18 @@ def the_index_check_takes_smaller_pages_if_the_rows_of_many_ranges_do_not_fit():
                 equal(0, cluster.cairn("range", "split", f"/{FIRST_TABLE}/1/{first}")[0])
             sql.query(f"INSERT INTO t SELECT g, g, repeat('x', 80000) FROM generate_series({first}, {first + 24}) g")
         within(cluster.cairn("check", deadline_s=TIMEOUT_S)[1], "1 index", "no differences found")
+
+
+@test
+def a_failed_transaction_can_roll_back_when_its_writes_have_filled_the_node():
+    insert = "INSERT INTO t SELECT repeat('x', 1000) FROM generate_series(1, {})"
+    with Cluster(1, flags=["--sql-memory=32M"]) as cluster, contextlib.ExitStack() as stack:
+        last, *others = (stack.enter_context(cluster[1].connect(**TIMEOUTS)) for _ in range(4))
+        last.query("CREATE TABLE t (v text)")
+        for sql in others:
+            sql.run(f"BEGIN; {insert.format(7000)}")
+        last.run(f"BEGIN; {insert.format(1)}; SAVEPOINT s")
+        fails("53200", lambda: last.query(insert.format(12000)))
+        last.query("ROLLBACK TO s")
+        last.query("COMMIT")
+        equal("1", last.query("SELECT count(*) FROM t").value)
