@@ -63,6 +63,21 @@ def a_drain_waits_for_sessions_and_a_rejected_removal_leaves_them_alone():
 
 
 @test
+def a_feed_neither_delays_a_drain_nor_ends_at_it():
+    with Cluster() as cluster, cluster[2].connect() as session:
+        session.query("CREATE TABLE t (n int PRIMARY KEY)")
+        feed = begin_command(cluster, "feed", "t")
+        try:
+            within(feed.stdout.readline(), "resolved")
+            within(cairn(cluster, "node", "drain", 1, "--client-wait=1h"), "can be stopped")
+            session.query("INSERT INTO t VALUES (7)")
+            assert any('"row":{"n":7}' in line for line in feed.stdout)
+        finally:
+            feed.kill()
+            feed.wait()
+
+
+@test
 def sigterm_waits_for_sessions_until_they_leave_or_it_is_repeated():
     with Cluster(flags=["--client-wait=1h"]) as cluster:
         with cluster[1].connect() as session:
