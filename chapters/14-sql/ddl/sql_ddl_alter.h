@@ -26,6 +26,9 @@ struct alter {
 
 /* Stores another description and reads it back, with its expressions bound. */
 enum status alter_save(struct alter *alter, const struct sql_table *changed) MUST_CHECK;
+/* Changes the sequence of an identity column, once the table's writers no longer need it. */
+enum status alter_sequence(struct alter *alter, const struct sql_table_column *column,
+                           const struct ast_sequence_options *options) MUST_CHECK;
 /* The table as the action wants it (sql_bind_alter); creates the sequences that it needs. */
 enum status alter_describe(struct alter *alter, struct bound_create_table **out) MUST_CHECK;
 static inline const struct sql_table_column *alter_find_column(const struct alter *alter,

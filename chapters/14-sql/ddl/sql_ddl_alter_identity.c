@@ -1,6 +1,7 @@
 /* sql_ddl_alter_identity.c - ALTER COLUMN: SET GENERATED, RESTART and the other options of an
  * identity column's sequence, DROP IDENTITY and DROP EXPRESSION. */
 #include "sql_ddl_alter.h"
+#include "sql_path.h"
 #include "sql_sequences.h"
 
 /* *out is NULL if IF EXISTS skips the column. */
@@ -34,14 +35,20 @@ static enum status save_generation(struct alter *alter, const struct sql_table_c
     return alter_save(alter, &changed);
 }
 
+enum status alter_sequence(struct alter *alter, const struct sql_table_column *column,
+                           const struct ast_sequence_options *options) {
+    struct sql_context *context = alter->ddl->context;
+    if (sql_path_temporary_node(alter->table->schema) == 0)
+        TRY(context->upcalls->lock.writers(context, alter->table->id, alter->ddl->error));
+    return sql_sequence_alter(context, column->sequence_id, options, alter->ddl->error);
+}
+
 enum status alter_set_identity(struct alter *alter) {
     const struct ast_column_def *wanted = &alter->action->column;
     const struct sql_table_column *column;
     TRY(find_generated(alter, &column));
     if (column == NULL) return STATUS_OK;
-    if (wanted->identity != NULL)
-        TRY(sql_sequence_alter(alter->ddl->context, column->sequence_id, wanted->identity,
-                               alter->ddl->error));
+    if (wanted->identity != NULL) TRY(alter_sequence(alter, column, wanted->identity));
     if (wanted->generation == AST_DEFAULTED) return STATUS_OK;
     return save_generation(alter, column, wanted->generation);
 }

@@ -68,6 +68,8 @@ static enum status restart_sequences(struct truncation *truncation) {
     struct ddl *ddl = truncation->ddl;
     static const struct ast_sequence_options restart = {.restart = {.written = true, .none = true}};
     struct sql_catalog_tables all;
+    /* Once the sequences are locked, a writer that calls nextval could not finish. */
+    TRY(ddl->context->upcalls->lock.fenced_writers(ddl->context, ddl->error));
     TRY(ddl_search_all(ddl, &all));
     for (size_t i = 0; i < truncation->count; i++)
         TRY(ddl_watch(ddl, truncation->tables[i]->id));

@@ -8,17 +8,35 @@
 #include "sql_locks.h"
 #include "sql_table_locks.h"
 
+const struct txn *sql_locks_row_waiter(const struct sql_context *context) {
+    const struct txn *txn =
+        context->sequences.changing ? context->sequences.changing : context->txn;
+    return txn && txn_awaits_lock(txn) ? txn : NULL;
+}
+
+static void describe_row_wait(const struct sql_context *context, struct arena *arena,
+                              Cairn__SessionLocks *out) {
+    const struct txn *waiter = sql_locks_row_waiter(context);
+    if (!waiter) return;
+    struct txn_lock_state state = txn_lock_state(waiter, arena);
+    out->wait_key = rpc_bytes(state.wait_key);
+    out->wait_number = state.wait_number;
+    if (waiter == context->txn) return;
+    out->wait_number = 1; /* it makes one request, and does not count it */
+    out->waiter_begin = state.id.begin;
+    out->waiter_random = state.id.random;
+}
+
 Cairn__SessionLocks *sql_locks_describe(const struct sql_session *session, struct arena *arena) {
     Cairn__SessionLocks *out = ARENA_NEW(arena, Cairn__SessionLocks);
     cairn__session_locks__init(out);
     sql_advisory_describe(session, arena, out);
     sql_table_locks_describe(session, 0, arena, out);
+    describe_row_wait(&session->context, arena, out);
     if (!session->context.txn) return out;
     struct txn_lock_state state = txn_lock_state(session->context.txn, arena);
     out->txn_begin = state.id.begin;
     out->txn_random = state.id.random;
-    out->wait_key = rpc_bytes(state.wait_key);
-    out->wait_number = state.wait_number;
     out->spans = ARENA_ARRAY(arena, Cairn__SessionSpan *, state.span_count);
     out->n_spans = state.span_count;
     for (size_t i = 0; i < state.span_count; i++) {
@@ -41,7 +59,7 @@ static bool is_later_searcher(const Cairn__SessionActivity *a, const Cairn__Sess
 /* Extends the fingerprint of a path by a session's present wait. Never 0. */
 static uint64_t add_wait(uint64_t path, const Cairn__SessionActivity *session) {
     const Cairn__SessionLocks *locks = session->locks;
-    uint64_t wait[] = {session->pid, locks->txn_random, locks->wait_number,
+    uint64_t wait[] = {session->pid, locks->txn_random, locks->waiter_random, locks->wait_number,
                        (uint64_t)locks->wanted_since_us};
     return checksum64(slice_of(wait, sizeof wait), path) | 1;
 }

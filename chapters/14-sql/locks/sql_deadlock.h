@@ -6,6 +6,9 @@
 
 #define SQL_DEADLOCK_SEARCH_NS NS_PER_S /* PostgreSQL's default deadlock_timeout */
 
+/* The transaction in which the session awaits a row lock, or NULL. That of nextval or setval is not
+ * the session's own. */
+const struct txn *sql_locks_row_waiter(const struct sql_context *context);
 /* Describes the locks that the session holds and awaits, for the session list, in `arena`. Never
  * suspends. */
 Cairn__SessionLocks *sql_locks_describe(const struct sql_session *session, struct arena *arena);

@@ -164,7 +164,8 @@ static bool blocks_table(const Cairn__SessionLocks *other, const Cairn__SessionL
 
 size_t sql_locks_blockers(const struct sql_locks *locks, size_t waiter, size_t *out) {
     const Cairn__SessionActivity *session = locks->sessions[waiter], *row_holder = NULL;
-    struct txn_id txn = txn_of(session);
+    struct txn_id txn = {session->locks->waiter_begin, session->locks->waiter_random};
+    if (!txn_id_is_set(txn)) txn = txn_of(session);
     bool awaits_more = session->locks->wanted || session->locks->table_wanted;
     size_t count = 0;
     for (size_t i = 0; session->locks->wait_number != 0 && !row_holder && i < locks->row_count;

@@ -120,8 +120,9 @@ static enum status wait_for_writers(struct sql_session *session, uint64_t *ids, 
     return STATUS_OK;
 }
 
-enum status sql_writer_wait_before_commit(struct sql_session *session, struct sql_error *error) {
-    struct sql_fenced_tables *fenced = &session->context.catalog.fenced;
+enum status sql_writer_wait_for_fenced(struct sql_context *context, struct sql_error *error) {
+    struct sql_session *session = sql_session_of(context);
+    struct sql_fenced_tables *fenced = &context->catalog.fenced;
     if (fenced->count == 0 || session->table_locks.is_job_step) return STATUS_OK;
     return wait_for_writers(session, fenced->ids, fenced->count, error);
 }

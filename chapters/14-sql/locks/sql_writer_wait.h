@@ -11,6 +11,9 @@
  * Correctness rests on the fence alone. So the change goes on without the lock after 30 rounds, in
  * a deadlock, or if it cannot make a claim.
  *
+ * Every commit waits. A change that locks the row of a table's sequence waits before that, because
+ * the writers may still call nextval.
+ *
  * Both functions run within a statement, and suspend. They fail with 55P03 if one wait exceeds
  * lock_timeout, and with CANCELLED. */
 #ifndef CAIRN_SQL_WRITER_WAIT_H
@@ -20,8 +23,8 @@
 
 /* Waits for the writers of all tables whose fences the transaction raises. Does nothing in a step
  * of a job, which must wait before it locks the job's row, with the next function. */
-enum status sql_writer_wait_before_commit(struct sql_session *session,
-                                          struct sql_error *error) MUST_CHECK;
+enum status sql_writer_wait_for_fenced(struct sql_context *context,
+                                       struct sql_error *error) MUST_CHECK;
 enum status sql_writer_wait_for_table(struct sql_context *context, uint64_t table_id,
                                       struct sql_error *error) MUST_CHECK;
 
