@@ -6,6 +6,7 @@ Rounded up to 5 minutes, as a range, because readers differ more than lessons do
 """
 import functools
 import glob
+import itertools
 import math
 import os
 import re
@@ -291,7 +292,8 @@ def block_functions(_, __):
         lines += [f"## {title}", ""]
         if category.operators:
             lines += ["Operators: " + ", ".join(f"`{name}`" for name in category.operators), ""]
-        rows = [(f"`{name}`", "<br>".join(forms)) for name, forms in sorted(category.signatures.items())]
+        runs = itertools.groupby(sorted(category.signatures), key=category.signatures.__getitem__)
+        rows = [(", ".join(f"`{name}`" for name in run), "<br>".join(forms)) for forms, run in runs]
         lines += [*table(("function", "arguments → result"), rows), ""]
     return lines[:-1]
 
