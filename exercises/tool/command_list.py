@@ -18,29 +18,47 @@ def flags_of(*command: str) -> list[str]:
 
 
 def shared_flags() -> dict[str, list[str]]:
-    """The lines of help that many commands have, by the words with which a command's section refers to them."""
+    """The lines of help that many commands have, by the name that stands for them in a command's usage line."""
     connection, start = flags_of("kv", "get"), help_of("cluster", "start")
-    return {"the [connection flags](#shared-flags)": connection,
-            "`--wait`": [line for line in flags_of("cluster", "wait") if line not in connection],
-            "`--json`": [line for line in flags_of("status") if line not in connection],
-            "the [flags for the nodes](#shared-flags)": start[start.index(FORWARDED):]}
+
+    def own_flags_of(*command: str) -> list[str]:
+        return [line for line in flags_of(*command) if line not in connection]
+
+    wait, json = own_flags_of("cluster", "wait"), own_flags_of("status")
+    return {"CONNECTION": connection,
+            "LOCAL": [line for line in flags_of("cluster", "status") if line not in json],
+            "CERTIFICATES": [line for line in flags_of("cert", "list") if line not in json],
+            "DRAIN": [line for line in own_flags_of("node", "drain") if line not in wait],
+            "NODE_FLAGS": start[start.index(FORWARDED):],
+            "--wait": wait,
+            "--json": json}
+
+
+def is_trivial_example(line: str, command: str) -> bool:
+    """Whether the line is an example that shows at most a flag which nearly all commands have."""
+    return re.fullmatch(rf"Example: cairn {command}( --(host|dir|certs|wait)=\S+)?", line) is not None
 
 
 def section(command: str, shared: dict[str, list[str]]) -> list[str]:
-    text = help_of(*command.split())
+    usage, *text = help_of(*command.split())
     taken = [name for name, lines in shared.items() if set(lines) <= set(text)]
-    own = "\n".join(line for line in text if not any(line in shared[name] for name in taken)).strip()
-    lines = ["", f"### cairn {command}", "", "```text", *re.sub(r"\n{3,}", "\n\n", own).splitlines(), "```"]
-    return [*lines, "", f"It also takes {' and '.join(taken)}."] if taken else lines
+    omitted = {line for name in taken for line in shared[name]}
+    own = "\n".join(line for line in text if line not in omitted and not is_trivial_example(line, command)).strip()
+    synopsis = [usage.removeprefix("usage: ").removesuffix(" [flags]"), *(f"[{name}]" for name in taken)]
+    return ["", f"### cairn {command}", "", "```text", " ".join(synopsis), "",
+            *re.sub(r"\n{3,}", "\n\n", own).splitlines(), "```"]
 
 
 def block() -> list[str]:
     """A section for each group and command. The flags that many commands share are listed once."""
     build(["cairn"])
     shared = shared_flags()
-    connection, wait, json, forwarded = shared.values()
-    lines = ["## Shared flags", "", "```text", "Connection flags:", *connection, "", "Other flags:", *wait, *json, "",
-             *forwarded, "```"]
+    lines = ["## Shared flags", "",
+             "Each command's first line names the groups of flags that it takes beside its own. `NODE_FLAGS` are",
+             "passed on to [`cairnd`](configuration.md#flags).", "", "```text"]
+    for name, flags in shared.items():
+        lines += flags if name.startswith("--") else [name, *(line for line in flags if line != FORWARDED), ""]
+    lines.append("```")
     for line in help_of():
         if line.endswith(":"):
             lines += ["", f"## {line[:-1]}"]
