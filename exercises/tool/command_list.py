@@ -35,8 +35,8 @@ def shared_flags() -> dict[str, list[str]]:
 
 
 def is_trivial_example(line: str, command: str) -> bool:
-    """Whether the line is an example that shows at most a flag which nearly all commands have."""
-    return re.fullmatch(rf"Example: cairn {command}( --(host|dir|certs|wait)=\S+)?", line) is not None
+    """Whether the line is an example that shows only the synopsis's arguments, and a flag which most commands have."""
+    return re.fullmatch(rf"Example: cairn {command}( [^-]\S*)*( --(host|dir|certs|wait)=\S+)?", line) is not None
 
 
 def section(command: str, shared: dict[str, list[str]]) -> list[str]:
