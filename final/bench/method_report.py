@@ -1,7 +1,7 @@
 """Describes how the recorded figures were measured."""
 from recorded import Record
 
-# For each part of the manual's first table: its rows there, and its workload.
+# For each part of the manual's table of an unreplicated PostgreSQL: its rows there, and its workload.
 WORKLOADS = {
     "pgbench": ("reads, transactions, latency",
                 "pgbench's `select-only` and `tpcb-like` on a million accounts, with eight connections and the simple "
@@ -10,8 +10,6 @@ WORKLOADS = {
                 "random account."),
     "tpcc": ("TPC-C", "sysbench-tpcc with foreign keys, four connections and no think time. All five kinds of "
              "transaction count, so this is not tpmC."),
-    "load": ("load and index", "COPY of rows of 200 bytes, then a primary key, an index on an integer and a unique "
-             "index on text, as pg_restore would do."),
     "update": ("UPDATE", "One statement changes an indexed column in every second row of a table. The time ends when "
                "all changes can be read."),
     "tpch": ("TPC-H", "The geometric mean of the 22 queries at scale 0.1, with primary keys and three more indexes. "

@@ -16,13 +16,14 @@ from typing import Iterator
 
 from cairntest import etcd_tools, processes
 from cairntest.ports import free_ports
-from cairntest.postgres import Postgres
+from cairntest.postgres import Postgres, program
 from peer_report import BASELINE, ONE_NODE, THREE_NODES
 from ranges import first_number
 
 BUILD: str = processes.BUILD
 CACHE_MIB, NODES_MAX = 1024, 15
 IDLE_CORES, IDLE_SAMPLE_S, SETTLE_LIMIT_S = 0.05, 0.5, 600
+POSTGRES_SETTINGS = "fsync=on", f"shared_buffers={CACHE_MIB}MB", "max_wal_size=4GB"
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 RANGE_CHANGES = "raft_leader_changes", "placer_moves", "placer_merges"  # a split makes a new leader
 ENV = {name: value for name, value in etcd_tools.ENV.items() if not name.startswith(("PG", "REDIS"))}
@@ -243,12 +244,37 @@ def cairn(nodes: int, *flags: str) -> Iterator[Server]:
 
 @contextlib.contextmanager
 def postgres(*settings: str) -> Iterator[Server]:
-    with Postgres("fsync=on", f"shared_buffers={CACHE_MIB}MB", "max_wal_size=4GB", *settings) as started:
+    with Postgres(*POSTGRES_SETTINGS, *settings) as started:
         server = Server(BASELINE, [started.port], [started.process.pid])
         server.expect("SHOW fsync", "on")
         directory = server.sql("SHOW data_directory")
         yield server
     shutil.rmtree(directory)
+
+
+@contextlib.contextmanager
+def standby(primary: Server) -> Iterator[int]:
+    """Yields its process ID."""
+    directory = processes.temporary_directory()
+    call(program("pg_basebackup"), "-h", "127.0.0.1", "-p", primary.port, "-U", "cairn", "-D", directory,
+         "--write-recovery-conf", "--checkpoint=fast")
+    if os.geteuid() == 0:
+        call("chown", "-R", "postgres", directory)
+    with Postgres(*POSTGRES_SETTINGS, directory=directory) as started:
+        yield started.process.pid
+    shutil.rmtree(directory)
+
+
+@contextlib.contextmanager
+def replicated_postgres() -> Iterator[Server]:
+    """A primary and two standbys. As in a cluster of three nodes, a commit waits until two servers have synced it."""
+    with postgres() as server, standby(server) as first, standby(server) as second:
+        server.pids += [first, second]
+        server.sql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'; SELECT pg_reload_conf()")
+        synchronous = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
+        processes.until("both standbys are synchronous", lambda: server.sql(synchronous) == "2")
+        yield server
+        server.expect(synchronous, 2)
 
 
 @contextlib.contextmanager

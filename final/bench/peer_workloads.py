@@ -108,8 +108,11 @@ def load(server: Server, options: Namespace, mb_per_scale: int = 10) -> None:
     rows = megabytes * LOAD_ROWS_PER_MB
     path, total = load_file(rows)
     server.sql("CREATE TABLE t (id bigint NOT NULL, k int, token text, body text)")
+    times = {}
     with server.one_node() as node:
-        times = {step: query_ms(node, sql.format(path=path)) / 1000 for step, sql in LOAD_STEPS.items()}
+        for step, sql in LOAD_STEPS.items():
+            server.await_idle()
+            times[step] = query_ms(node, sql.format(path=path)) / 1000
     for step, seconds in (times | {"total": sum(times.values())}).items():
         server.record(f"{megabytes} MB, {step}, s", seconds)
     if server.cluster:

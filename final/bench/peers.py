@@ -1,4 +1,4 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and 75 minutes of an idle machine.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and 85 minutes of an idle machine.
 
 Records the results, and rewrites the figures of the README and of final/docs/benchmarks.md, which describes the method.
 """
@@ -30,6 +30,7 @@ import publish
 import queries
 import ranges
 import recorded
+import replicated
 import scale_out
 import search
 import sustained
@@ -137,6 +138,8 @@ SMALL_MEMORY = "--cache=64M", "--sql-memory=512M"
 NEED_TPCC = "tpcc", "capacity-tpcc"
 MODEL = "model", "nodes"  # two names of the part that model.py runs and reports
 PUBLISHED_PARTS = {
+    "replicated": Part([turn(replicated.run, THREE), turn(replicated.run, servers.replicated_postgres)],
+                       f"a new cluster each time, {DURATIONS}", ROUNDS),
     "pgbench": steady_sql(DURATIONS, workloads.pgbench),
     "load": Part(sql(workloads.load), "a new cluster each time", ROUNDS),
     "load-sizes": Part([*cairn(workloads.load, *SMALL_MEMORY),

@@ -52,12 +52,11 @@ PUTS = Row("key-value", "puts per second", "key-value writes per second")
 LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {statistic}, ms")
              for name in ("read", "commit") for statistic in ("median", "99th percentile")]
 
-HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
-SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
-IN_README = [READS._replace(label="pgbench reads per second"),
-             Row("sustained", "transactions per second",
-                 "pgbench transactions per second, READ COMMITTED, sustained"), LOAD]
+HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, UPDATE, TPCH]  # in the chart
+SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, UPDATE, TPCH, APPLICATION, FAILOVER]
+IN_README = "8 clients|^load|^UPDATE"  # a pattern for measures of the part "replicated"
 SECTIONS = {
+    "load": [LOAD],
     "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
                  for event in ("until writes resume", "until all have a leader")],
     "key-value": [PUTS, Row("key-value", "gets per second", "key-value reads per second")],
@@ -74,8 +73,15 @@ def lookup(record: Record, row: Row) -> tuple[str, Cells]:
     return label, cells
 
 
+def rows_of(record: Record, part: str, pattern: str = "") -> list[Row]:
+    """A row for each recorded measure that contains the pattern."""
+    names = measures(record.get(part, {}).get("figures", {}))
+    return [Row(part, re.escape(name), name) for name in names if re.search(pattern, name)]
+
+
 def parts_that_vary(record: Record) -> list[str]:
     rows = SUMMARY + [row for section in SECTIONS.values() for row in section]
+    rows += rows_of(record, "replicated")
     return list(dict.fromkeys(row.part for row in rows
                               for value in lookup(record, row)[1].values() if isinstance(value, str)))
 
@@ -113,9 +119,7 @@ def plain_rows(record: Record, rows: list[Row]) -> list[dict[str, str]]:
 
 
 def all_rows(record: Record, part: str, pattern: str = "") -> list[dict[str, str]]:
-    """A row for each recorded measure that contains the pattern."""
-    names = [name for name in measures(record.get(part, {}).get("figures", {})) if re.search(pattern, name)]
-    return plain_rows(record, [Row(part, re.escape(name), name) for name in names])
+    return plain_rows(record, rows_of(record, part, pattern))
 
 
 def summary_rows(record: Record) -> list[dict[str, str]]:
@@ -133,13 +137,12 @@ def summary_rows(record: Record) -> list[dict[str, str]]:
     return rows
 
 
-def readme_rows(record: Record) -> list[dict[str, str]]:
+def replicated_rows(record: Record, pattern: str = "") -> list[dict[str, str]]:
     rows = []
-    for row in IN_README:
-        factor = speed(record, row)
-        for cells in plain_rows(record, [row]):
-            cells.pop(ONE_NODE, None)
-            rows.append(cells | {"Cairn is": in_words(factor) if factor else ""})
+    for row in rows_of(record, "replicated", pattern):
+        (cells,), factor = plain_rows(record, [row]), speed(record, row)
+        cells[f"{BASELINE}, 2 standbys"] = cells.pop(BASELINE)
+        rows.append(cells | {"Cairn is": in_words(factor) if factor else ""})
     return rows
 
 
@@ -148,21 +151,21 @@ def query_speeds(record: Record) -> list[float]:
     return [theirs[query] / ours[query] for query in theirs if query in ours]
 
 
-def details(record: Record) -> str:
-    """What the totals and means of the first table hide."""
-    found = []
+def load_details(record: Record) -> str:
     copy, *builds = (speed(record, Row("load", f".*, {step}, s", step), ONE_NODE)
                      for step in ("COPY", "primary key", "index on an integer", "unique index on text"))
-    if copy and all(builds):
-        times = [1 / factor for factor in builds if factor]
-        found.append(f"Even without replication, the load's COPY takes {two_digits(1 / copy)} times as long as "
-                     f"PostgreSQL's, and the key and each index {two_digits(min(times))} to {two_digits(max(times))} "
-                     "times.")
-    if speed(record, TPCH):
-        speeds = query_speeds(record)
-        found.append(f"The TPC-H queries whose times repeat range from {in_words(min(speeds))} to "
-                     f"{in_words(max(speeds))}.")
-    return textwrap.fill(" ".join(found), 140, break_on_hyphens=False)
+    if not copy or not all(builds):
+        return ""
+    times = [1 / factor for factor in builds if factor]
+    return textwrap.fill(f"On one node, COPY takes {two_digits(1 / copy)} times as long as PostgreSQL's, and the key "
+                         f"and each index {two_digits(min(times))} to {two_digits(max(times))} times.", 140)
+
+
+def tpch_details(record: Record) -> str:
+    if not speed(record, TPCH):
+        return ""
+    speeds = query_speeds(record)
+    return f"The TPC-H queries whose times repeat range from {in_words(min(speeds))} to {in_words(max(speeds))}."
 
 
 def svg_head(title: str, width: int, height: int) -> list[str]:
@@ -270,6 +273,8 @@ def files(record: Record, root: Path) -> dict[str, str]:
     speedup = [table(speedup_rows(record))]
     blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
     blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": [], "scale-out": []}
+    blocks["replicated"] = [table(replicated_rows(record))]
+    blocks["load"].append(load_details(record))
     charts = {CHART: chart(record)}
     if "sustained" in record:
         charts[TIMELINE] = timeline(record["sustained"]["series"])
@@ -280,10 +285,10 @@ def files(record: Record, root: Path) -> dict[str, str]:
     for part, paragraphs in blocks.items():
         paragraphs.insert(1, method_report.caption(record, part))
     blocks |= {"runs": method_report.paragraphs(record),
-               "summary": [table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})", details(record)]}
+               "summary": [table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})", tpch_details(record)]}
     return {PAGE: with_blocks((root / PAGE).read_text(), blocks), **charts,
             LESSON: with_blocks((root / LESSON).read_text(), {"model": model, "scale-out": speedup}),
-            README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
+            README: with_blocks((root / README).read_text(), {"summary": [table(replicated_rows(record, IN_README))]})}
 
 
 def write(record: Record, root: Path = Path(ROOT)) -> None:

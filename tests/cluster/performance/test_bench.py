@@ -96,6 +96,13 @@ def pgbench_reports_rates_cpu_time_retries_and_latencies():
 
 
 @slow
+def the_comparison_with_standbys_checks_its_work():
+    alone = [] if os.environ.get("CLUSTER_BENCH") else ["--alone"]  # only `make soak` installs PostgreSQL's server
+    text = script("peers.py", "--parts=replicated", "--scale=1", "--rounds=1", "--print", *alone, *ONE_SECOND)
+    within(text, "\ninserts per second, 32 clients", "\nDELETE of 20,000 rows")
+
+
+@slow
 def the_sustained_benchmark_runs_and_counts_a_stalled_second():
     sys.path.append(f"{ROOT}/final/bench")
     import sustained
@@ -166,6 +173,8 @@ def the_published_figures_are_those_recorded():
 
     for path, text in publish.files(recorded.load(), Path(ROOT)).items():
         assert Path(ROOT, path).read_text() == text, f"{path} is stale; run tests/python final/bench/publish.py"
+    machines = {recorded.load()[row.part]["machine"] for row in publish.SUMMARY}
+    equal(1, len(machines), f"machines in one table: {machines}")
 
 
 @test
@@ -179,13 +188,15 @@ def only_figures_that_were_measured_and_repeat_are_published():
 
     rate, cpu, total = "tpcb-like, per second", "tpcb-like, CPU µs", "30 MB, total, s"
     record = {"pgbench": part(one={rate: 900}, three={rate: 500, cpu: 410}, other={rate: 1000, cpu: 300}),
-              "load": part(one={total: 4}, three={total: "5 to 9"}, other={total: 2})}
+              "load": part(one={total: 4}, three={total: "5 to 9"}, other={total: 2}),
+              "replicated": part(three={"load, s": 3, "DELETE, s": 1}, other={"load, s": 1.5, "DELETE, s": 1})}
     files = publish.files(record, Path(ROOT))
     page = files[publish.PAGE]
-    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |  |  |")
-    assert "the load's COPY" not in page and "reads per second" not in page, page
-    within(files[publish.README], "30 MB, s | 5 to 9 | 2 |")
-    equal(["0.9", "0.5", "0.5"], re.findall(r">(0\.\d)</text>", files[publish.CHART]))
+    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |")
+    assert "COPY takes" not in page and "reads per second" not in page, page
+    within(page, "| DELETE, s | 1 | 1 | about equal |")
+    within(files[publish.README], "PostgreSQL, 2 standbys", "| load, s | 3 | 1.5 | 2 times slower |")
+    equal(["0.9", "0.5"], re.findall(r">(0\.\d)</text>", files[publish.CHART]))
     equal(["load"], publish.parts_that_vary(record))
     for program, is_first_round, is_repeated in (b"a", True, False), (b"a", False, False), (b"a", True, True), \
             (b"a", False, True), (b"b", True, False):
