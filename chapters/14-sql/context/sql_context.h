@@ -27,6 +27,15 @@ struct sql_refreshing {
     uint64_t emptied_id; /* the view, if it has new storage and so lacks its old rows; else 0 */
 };
 
+/* What a bulk load (sql_load.h) is for. */
+enum sql_load_kind {
+    SQL_LOAD_INSERT,
+    SQL_LOAD_CREATE_AS,
+    SQL_LOAD_REWRITE,
+    SQL_LOAD_COPY,
+    SQL_LOAD_INDEX
+};
+
 /* The state of one statement. A statement that runs within another has its own frame. */
 struct sql_statement_frame {
     struct sql_statement_frame *outer;   /* NULL: it is the client's statement */
@@ -35,6 +44,7 @@ struct sql_statement_frame {
     struct sql_copy *copy;               /* NULL unless it is a COPY */
     struct sql_references *references;   /* foreign-key work due when it ends */
     const struct sql_load *load;         /* of the rows that it is inserting; or NULL */
+    enum sql_load_kind load_kind;        /* set by whoever runs an INSERT for another purpose */
     struct sql_trigger_log *trigger_log; /* sql_triggers.h; NULL unless it writes rows */
     bool runs_inner;                     /* a statement of sql_inner.h */
     bool keeps_reads;                    /* its reads are validated at the commit */

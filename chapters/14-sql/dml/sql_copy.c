@@ -119,6 +119,7 @@ static void free_copy(struct sql_context *context) {
     arena_deinit(&copy->arena);
     mem_free(copy);
     context->frame.copy = NULL;
+    context->frame.load_kind = SQL_LOAD_INSERT;
 }
 
 /* Drivers expect the binary header in the same message as the first row, or as the trailer. */
@@ -148,6 +149,7 @@ enum status sql_copy_start(struct sql_context *context, const struct sql_executi
                              "COPY is not supported at this prompt");
     }
     struct sql_copy *copy = context->frame.copy = MEM_NEW(struct sql_copy);
+    if (statement->from) context->frame.load_kind = SQL_LOAD_COPY;
     copy->statement = statement;
     arena_init_from(&copy->arena, request->memory);
     uint32_t count;

@@ -329,7 +329,8 @@ static void prepare(struct dml *dml, struct dml_statement *statement, const stru
     dml->load = (struct sql_load){.writer = &dml->writer};
     if (plan->kind == SQL_PLAN_INSERT) sql_row_rules_init(&dml->inserted, &dml->arena, table);
     if (plan->kind == SQL_PLAN_INSERT && plan->write.conflict == NULL && !observed)
-        sql_load_begin(&dml->load, &dml->writer, is_interleaved(dml));
+        sql_load_begin(&dml->load, &dml->writer, dml->context->frame.load_kind,
+                       is_interleaved(dml));
     if (count == 0) return;
     sql_row_rules_init(&dml->changed, &dml->arena, table);
     if (plan->kind == SQL_PLAN_INSERT) return; /* as in PostgreSQL 15, an upsert computes all */

@@ -215,6 +215,7 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
     inner->first = NULL;
     sql_frame_push(context, &outer);
     context->frame.keeps_reads = context->frame.runs_inner = true;
+    context->frame.load_kind = inner->unvalidated ? SQL_LOAD_CREATE_AS : SQL_LOAD_REWRITE;
     context->frame.loose_reads = outer.loose_reads;
     context->frame.trigger_log = outer.trigger_log;
     const char *schema = inner->tables[0] ? inner->tables[0]->schema : "public";
