@@ -2,6 +2,7 @@
 #include "sql_context.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "feature_level.h"
 #include "mvcc_timestamp.h"
@@ -92,6 +93,19 @@ enum status sql_history_too_old(hlc_timestamp timestamp, struct sql_error *error
 /* ---- the client ------------------------------------------------------------------------------ */
 
 void sql_set_tag(char *tag, const char *text) { (void)snprintf(tag, SQL_TAG_MAX, "%s", text); }
+
+/* By hand: snprintf would be a fiftieth of the work of a point select. */
+void sql_set_counted_tag(struct sql_context *context, char *tag, const char *verb, uint64_t rows) {
+    context->frame.tag_rows = rows;
+    char *at = stpcpy(tag, verb);
+    *at++ = ' ';
+    for (uint64_t rest = rows; rest >= 10; rest /= 10)
+        at++;
+    at[1] = '\0';
+    do
+        *at-- = (char)('0' + rows % 10);
+    while ((rows /= 10) > 0);
+}
 
 void sql_notice_send(struct sql_context *context, enum sql_notice_severity severity,
                      const struct sql_error *notice) {

@@ -46,6 +46,7 @@ struct sql_statement_frame {
     const struct sql_load *load;         /* of the rows that it is inserting; or NULL */
     enum sql_load_kind load_kind;        /* set by whoever runs an INSERT for another purpose */
     struct sql_trigger_log *trigger_log; /* sql_triggers.h; NULL unless it writes rows */
+    uint64_t tag_rows;                   /* the number in its command tag; 0 if that has none */
     bool runs_inner;                     /* a statement of sql_inner.h */
     bool keeps_reads;                    /* its reads are validated at the commit */
     bool loose_reads;                    /* its reads are not validated; overrides keeps_reads */
@@ -192,6 +193,8 @@ static inline const char *sql_setting(const struct sql_context *context, const c
 
 /* Copies `text` to the command tag `tag`, a buffer of SQL_TAG_MAX bytes. */
 void sql_set_tag(char *tag, const char *text);
+/* Sets a tag such as "SELECT 12", and keeps the number in frame.tag_rows. */
+void sql_set_counted_tag(struct sql_context *context, char *tag, const char *verb, uint64_t rows);
 /* These send a notice unless client_min_messages suppresses it. */
 void sql_notice_send(struct sql_context *context, enum sql_notice_severity severity,
                      const struct sql_error *notice);

@@ -205,8 +205,7 @@ enum status sql_copy_finish(struct sql_context *context, enum status status, cha
                             struct sql_error *error) {
     struct sql_copy *copy = context->frame.copy;
     if (copy == NULL) return status;
-    const char *count = strrchr(tag, ' '); /* of "INSERT 0 5" */
-    if (count != NULL) snprintf(tag, SQL_TAG_MAX, "COPY %lld", atoll(count));
+    if (status == STATUS_OK) sql_set_counted_tag(context, tag, "COPY", context->frame.tag_rows);
     if (status == STATUS_OK && !copy->statement->from) {
         sql_copy_put_end(&copy->format, &copy->row);
         status = write_row(context, error);

@@ -317,6 +317,6 @@ enum status sql_command_fetch(struct sql_command *command) {
         TRY(sql_give_columns(&session->context, portal->prepared, command->error));
     TRY((portal->keeps_all ? scroll : advance)(session, portal, named, give, &count,
                                                command->error));
-    snprintf(command->tag, SQL_TAG_MAX, "%s %" PRIu64, give ? "FETCH" : "MOVE", count);
+    sql_set_counted_tag(&session->context, command->tag, give ? "FETCH" : "MOVE", count);
     return STATUS_OK;
 }

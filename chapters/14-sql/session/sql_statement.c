@@ -194,18 +194,6 @@ static enum status give_run(struct sql_session *session,
     return status;
 }
 
-/* "SELECT 12". By hand: snprintf would be a fiftieth of the work of a point select. */
-static void set_tag(char *tag, const char *verb, uint64_t rows) {
-    char *at = stpcpy(tag, verb);
-    *at++ = ' ';
-    for (uint64_t rest = rows; rest >= 10; rest /= 10)
-        at++;
-    at[1] = '\0';
-    do
-        *at-- = (char)('0' + rows % 10);
-    while ((rows /= 10) > 0);
-}
-
 /* ---- one attempt ----------------------------------------------------------------------------- */
 
 static bool is_resumed(const struct sql_execution_request *request) {
@@ -284,7 +272,8 @@ static enum status select_rows(struct sql_session *session,
         return status;
     }
     TRY(give_run(session, request, run, &given, suspended, error));
-    set_tag(tag, "SELECT", given); /* of this Execute, as PostgreSQL counts */
+    /* The rows of this Execute, as PostgreSQL counts. */
+    sql_set_counted_tag(&session->context, tag, "SELECT", given);
     return STATUS_OK;
 }
 
@@ -303,7 +292,7 @@ static enum status write_rows(struct sql_session *session,
                        : request->prepared->plan->kind == SQL_PLAN_UPDATE ? "UPDATE"
                        : request->prepared->plan->kind == SQL_PLAN_DELETE ? "DELETE"
                                                                           : "SELECT";
-    set_tag(tag, verb, rows);
+    sql_set_counted_tag(context, tag, verb, rows);
     if (explains) snprintf(tag, SQL_TAG_MAX, "EXPLAIN");
     return commit_last(session, request, error);
 }
@@ -325,7 +314,7 @@ static enum status write_and_return(struct sql_session *session,
     return give_run(session, request, returned, &given, suspended, error);
 }
 
-/* The rest of what a write returned. */
+/* The rest of what a write returned. It repeats the tag, whose rows have been counted. */
 static enum status return_more(struct sql_session *session,
                                const struct sql_execution_request *request, bool *suspended,
                                char *tag, struct sql_error *error) {
@@ -622,12 +611,10 @@ static void begin_cost(struct sql_session *session, const struct sql_execution_r
     cost->calls = !is_resumed(request) && !(request->only_starts && may_write(prepared));
 }
 
-/* `tag` may end with the number of rows. */
 static void record_cost(struct sql_session *session, const struct sql_prepared *executed,
-                        uint64_t duration_ns, bool failed, const char *tag) {
+                        uint64_t duration_ns, bool failed) {
     struct sql_activity *activity = &session->activity;
-    const char *rows = failed ? NULL : strrchr(tag, ' ');
-    activity->cost.rows = rows ? strtoull(rows, NULL, 10) : 0;
+    activity->cost.rows = failed ? 0 : session->context.frame.tag_rows;
     activity->cost.failures = failed;
     activity->cost.total_ns = activity->cost.min_ns = activity->cost.max_ns = duration_ns;
     sql_statement_stats_add(&session->context.server->registry.statements, &activity->cost,
@@ -644,9 +631,6 @@ enum status sql_statement_run(struct sql_session *session,
     sql_activity_begin_statement(session, request->prepared->statement->text);
     struct trace_span *trace = sql_trace_begin(session, request->prepared->statement->text);
     struct sql_modes modes = *sql_modes_current(&session->context); /* COMMIT ends them */
-    /* Each part of a write's RETURNING repeats its tag. */
-    bool counts_rows =
-        !request->only_starts && !(is_resumed(request) && may_write(request->prepared));
     struct sql_prepared *executed = hold_executed(session, request->prepared->statement);
     begin_cost(session, request, executed ? executed : request->prepared);
     enum status status = execute(session, request, suspended, tag, error);
@@ -654,7 +638,7 @@ enum status sql_statement_run(struct sql_session *session,
     status = sql_statement_end(session, status, error);
     uint64_t duration_ns = env_now_ns(server->options.env) - start_ns;
     sql_activity_end_statement(session, duration_ns);
-    record_cost(session, executed, duration_ns, status != STATUS_OK, counts_rows ? tag : "");
+    record_cost(session, executed, duration_ns, status != STATUS_OK);
     if (executed) sql_prepared_release(executed);
     sql_trace_end(session, trace, status, error);
     counter_add(server->statements, 1);

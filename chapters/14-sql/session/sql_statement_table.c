@@ -188,6 +188,7 @@ enum status sql_statement_dispatch(struct sql_session *session,
     const struct ast_statement *statement = request->prepared->statement;
     const struct sql_statement_kind *kind = sql_statement_kind(statement);
     struct sql_command command = {session, request, statement, NULL, tag, suspended, error};
+    session->context.frame.tag_rows = 0;
     if (kind->flags & SQL_PLANNED) return kind->run(&command);
     sql_set_tag(tag, statement_tag(statement));
     /* COMMIT frees the portal, and with it request->memory. */

@@ -231,8 +231,7 @@ static enum status run_utility(struct sql_context *context,
         context->state = TRANSACTION_OPEN;
     enum status status =
         sql_statement_dispatch(sql_session_of(context), request, &suspended, tag, error);
-    if (strncmp(tag, "SELECT ", strlen("SELECT ")) == 0)
-        *count = strtoull(tag + strlen("SELECT "), NULL, 10);
+    if (strncmp(tag, "SELECT ", strlen("SELECT ")) == 0) *count = context->frame.tag_rows;
     context->state = state;
     context->epoch++;
     return status;
