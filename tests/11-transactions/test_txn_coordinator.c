@@ -35,10 +35,10 @@ static struct scripted_range {
 static struct kv scripted_kv;
 static struct co *stopping; /* is cancelled while the ranges hold its PREPAREs; NULL: none */
 
-/* Replaces the provided function, which needs lesson 3. Asking again would not help here. */
-enum txn_fate txn_find_out(struct txn *txn, struct txn_id commit_id,
-                           const struct slice *participants, size_t count,
-                           struct txn_patience *patience, hlc_timestamp *timestamp) {
+/* Replaces txn_keep_asking, which needs lesson 3. Asking again would not help here. */
+static enum txn_fate ask_once(struct txn *txn, struct txn_id commit_id,
+                              const struct slice *participants, size_t count,
+                              struct txn_patience *patience, hlc_timestamp *timestamp) {
     struct coordinator gateway = coordinator_of_gateway(txn, commit_id, patience);
     gateway.participants = participants;
     gateway.participant_count = count;
@@ -147,6 +147,7 @@ static void open_ranges(enum behaviour apple, enum behaviour pear) {
     stage_open((struct node_options){.borders = {"m"}, .nobody_resolves = true});
     scripted_kv.ops = &ops;
     stage.txns->options.kv = &scripted_kv;
+    stage.txns->keep_asking = ask_once;
     stopping = NULL;
     ranges[0] = (struct scripted_range){
         .key = "apple", .behaviour = apple, .vote_timestamp = APPLE_TIMESTAMP};

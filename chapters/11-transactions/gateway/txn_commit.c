@@ -147,14 +147,13 @@ struct txn_round *txn_ask(struct txn *txn, struct txn_id commit_id,
     return status == STATUS_OK ? round : NULL;
 }
 
-/* Weak, so that the coordinator can be tested before txn_keep_asking is written. */
-#pragma weak txn_find_out
 enum txn_fate txn_find_out(struct txn *txn, struct txn_id commit_id,
                            const struct slice *participants, size_t count,
                            struct txn_patience *patience, hlc_timestamp *timestamp) {
     patience->request.priority = PRIORITY_HIGH;
     patience->request.deadline_ns = patience->give_up_ns;
-    enum txn_fate fate = txn_keep_asking(txn, commit_id, participants, count, patience, timestamp);
+    enum txn_fate fate =
+        txn->manager->keep_asking(txn, commit_id, participants, count, patience, timestamp);
     patience->request.priority = txn->request.priority;
     return fate;
 }

@@ -22,8 +22,14 @@
 #include "txn_predicate.h"
 #include "txn_snapshot.h"
 
+struct txn_patience;
+
 struct txn_manager {
     struct txn_manager_options options;
+    /* txn_keep_asking. The tests of the coordinator replace it, because it needs a later lesson. */
+    enum txn_fate (*keep_asking)(struct txn *txn, struct txn_id commit_id,
+                                 const struct slice *participants, size_t count,
+                                 struct txn_patience *patience, hlc_timestamp *timestamp);
     struct prng prng;
     /* without a limit: it keeps the arenas' blocks for the next transaction */
     struct budget blocks;

@@ -27,6 +27,7 @@ static void beat(void *arg);
 struct txn_manager *txn_manager_new(const struct txn_manager_options *options) {
     struct txn_manager *manager = MEM_NEW(struct txn_manager);
     manager->options = *options;
+    manager->keep_asking = txn_keep_asking;
     if (manager->options.heartbeat_interval_ns == 0)
         manager->options.heartbeat_interval_ns = DEFAULT_HEARTBEAT_NS;
     if (manager->options.piece_bytes == 0)
