@@ -19,6 +19,7 @@
 #include "pg_server.h"
 #include "replica.h"
 #include "sql_digest.h"
+#include "store_traffic.h"
 
 enum { GROUP = 1, NODE_ID = 1, MAX_COROUTINES = 600, PATH_BYTES = 4096 };
 
@@ -154,6 +155,7 @@ static void open_sql(struct node *node) {
                                      .txns = node->txns,
                                      .tickets = node->tickets,
                                      .metrics = node->metrics,
+                                     .applied_entries = store_applied_entries(node->metrics),
                                      .node_id = NODE_ID,
                                      .spill_dir = node->options.data,
                                      .coroutines = node->coroutines};

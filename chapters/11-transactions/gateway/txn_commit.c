@@ -203,6 +203,7 @@ static enum status send_commit(struct txn *txn, const struct txn_part *part,
                            .key = part->first,
                            .payload = buf_slice(&txn->payload),
                            .request = *request};
+    txn_buffer_note_sending(txn);
     TRY(kv_await(txn->manager->options.kv, &call, &txn->reply, error));
     *reply = (Cairn__TxnCommitReply *)rpc_unpack(&cairn__txn_commit_reply__descriptor,
                                                  buf_slice(&txn->reply), &txn->call_arena);

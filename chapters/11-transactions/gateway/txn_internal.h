@@ -62,7 +62,9 @@ struct txn {
     struct error death; /* status OK while it is alive */
     struct txn_locked *locked;
     struct txn_lock_log lock_log;
-    struct co *waiter;            /* for its futures (txn_future.h); NULL: nobody waits */
+    struct co *waiter;             /* for its futures (txn_future.h); NULL: nobody waits */
+    void (*on_sending)(void *arg); /* txn_buffer_on_sending; may be NULL */
+    void *on_sending_arg;
     struct txn_wait *wait;        /* NULL: it waits for no lock */
     struct env_timer *lock_alarm; /* NULL: none */
     uint64_t lock_limit_ns;
@@ -212,6 +214,8 @@ void txn_buffer_undo(struct txn *txn, txn_savepoint_id savepoint);
 /* and this one, which never suspends, leaves a large buffer to the manager to free in slices. */
 void txn_buffer_free(struct txn *txn);
 void txn_buffer_free_retired(struct txn_manager *manager);
+/* The commit sends its first request before it suspends again. */
+void txn_buffer_note_sending(const struct txn *txn);
 
 /* ---- txn_fate.c ----------------------------------------------------------------------------- */
 

@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "solo_node.h"
 #include "sql_digest.h"
+#include "store_traffic.h"
 
 enum { COROUTINES_MAX = 1024 };
 
@@ -33,6 +34,7 @@ static void make_server(struct sql_solo *solo, const char *dir,
                                         .engine = node->engine,
                                         .tickets = node->tickets,
                                         .metrics = node->metrics,
+                                        .applied_entries = store_applied_entries(node->metrics),
                                         .node_id = 1,
                                         .spill_dir = dir,
                                         .authenticates = given->authenticates,

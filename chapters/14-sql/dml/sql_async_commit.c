@@ -8,8 +8,7 @@
 
 enum {
     HEADROOM_BYTES = 20 << 20, /* three batches, and the input of the last */
-    HEAD_START_TURNS = 32,
-    COMMITS_MAX = 2, /* under way */
+    COMMITS_MAX = 2,           /* under way */
     QUIET_BATCHES = 3
 };
 
@@ -17,24 +16,32 @@ struct sql_async_commit {
     struct txn *txn;
     struct budget *memory;
     size_t charged_bytes;
-    struct co *co; /* NULL: it has ended */
+    struct co *co;      /* NULL: it has ended */
+    struct co *starter; /* waits in give_head_start; or NULL */
     enum status status;
     struct sql_error error;
 };
 
+static void end_head_start(void *arg) {
+    struct sql_async_commit *commit = arg;
+    if (commit->starter != NULL) co_wake(commit->starter);
+    commit->starter = NULL;
+}
+
 static void run_commit(void *arg) {
     struct sql_async_commit *commit = arg;
+    txn_buffer_on_sending(commit->txn, end_head_start, commit);
     commit->status = sql_catalog_commit_beside(commit->txn, &commit->error);
+    txn_buffer_on_sending(commit->txn, NULL, NULL);
+    end_head_start(commit);
     commit->co = NULL;
 }
 
 /* A batch in one range is one log entry, so any further entries are taken for those of others. */
 bool sql_async_commit_is_alone(const struct sql_context *context,
                                struct sql_write_traffic *traffic) {
-    const struct counter *counter =
-        metrics_counter(context->server->options.metrics, "cairn_store_entries_applied_total",
-                        "Entries applied by ranges.");
-    uint64_t applied = counter->value;
+    const struct counter *counter = context->server->options.applied_entries;
+    uint64_t applied = counter != NULL ? counter->value : 0;
     uint64_t entries = traffic->applied != 0 ? applied - traffic->applied : 0;
     traffic->applied = applied;
     if (entries > traffic->unapplied) {
@@ -54,12 +61,13 @@ bool sql_async_commit_has_room(const struct sql_context *context) {
 
 /* txn_commit yields many times while it builds its request. If the statement used those turns, its
  * next batch would be ready before this one was sent, and it would have nothing to do during the
- * wait. Turns that the commit does not need cost microseconds. */
-static void give_head_start(const struct sql_async_commit *commit) {
-    for (int turn = 0; turn < HEAD_START_TURNS && commit->co != NULL; turn++) {
-        if (co_yield() == STATUS_OK) continue;
+ * wait. So it waits until the commit sends, or ends. */
+static void give_head_start(struct sql_async_commit *commit) {
+    commit->starter = co_self();
+    while (commit->starter != NULL) {
+        if (co_await() == STATUS_OK) continue;
+        commit->starter = NULL;
         co_cancel(co_self()); /* for the caller's next await */
-        return;
     }
 }
 

@@ -13,6 +13,7 @@
 #include "peers.h"
 #include "sql_digest.h"
 #include "sql_session.h"
+#include "store_traffic.h"
 
 #define LOCK_HELD_NS (400 * NS_PER_MS)
 enum { LOCK_EVERY = 50 /* statements */ };
@@ -106,6 +107,7 @@ static enum status serve_sql(void *store, const struct group_node_parts *parts,
                                      .engine = parts->engine,
                                      .tickets = store_tickets(store),
                                      .metrics = parts->metrics,
+                                     .applied_entries = store_applied_entries(parts->metrics),
                                      .node_id = parts->node_id};
     member->sql = sql_server_new(&sql);
     return STATUS_OK;
