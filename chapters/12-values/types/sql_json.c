@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "codec.h"
+#include "json_string.h"
 #include "numeric.h"
 #include "sql_json_internal.h"
 #include "sql_text.h"
@@ -74,20 +75,13 @@ enum status json_unescape(struct arena *arena, struct slice source, struct slice
 }
 
 void json_put_string(struct pace *pace, struct slice text, struct buf *out) {
-    size_t done = 0;
+    enum { PIECE_BYTES = 256 };
     buf_append_byte(out, '"');
-    for (size_t at = 0; at < text.len && pace_step(pace, 1); at++) {
-        uint8_t c = text.data[at];
-        if (c >= ' ' && c != '"' && c != '\\') continue;
-        buf_append(out, text.data + done, at - done);
-        done = at + 1;
-        const char *known = strchr(meant, c);
-        if (known != NULL)
-            buf_printf(out, "\\%c", escaped[known - meant]);
-        else
-            buf_printf(out, "\\u%04x", c);
+    for (size_t at = 0; at < text.len; at += PIECE_BYTES) {
+        size_t len = text.len - at < PIECE_BYTES ? text.len - at : PIECE_BYTES;
+        if (!pace_step(pace, len)) break;
+        json_string_escape(out, slice_of(text.data + at, len));
     }
-    buf_append(out, text.data + done, text.len - done);
     buf_append_byte(out, '"');
 }
 

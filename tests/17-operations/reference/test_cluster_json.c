@@ -180,7 +180,7 @@ TEST("4", 0, no_key_breaks_out_of_its_string_or_out_of_utf8) {
     struct scene *scene = scene_new(2);
     scene->ranges[1].start = SLICE_LITERAL("z\"\\\n\xff\xc3\xa9\0\xed\xa0");
     look(scene);
-    assert_says(scene, "'from':'z\\'\\\\\\u000a\uFFFD\u00e9\uFFFD\uFFFD\uFFFD','to'");
+    assert_says(scene, "'from':'z\\'\\\\\\n\uFFFD\u00e9\uFFFD\uFFFD\uFFFD','to'");
     scene_free(scene);
 }
 
