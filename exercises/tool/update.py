@@ -37,7 +37,7 @@ def proven_functions(chapter: Chapter, file: str) -> set[str]:
 
 def rename_in(chapter: Chapter, file: str) -> None:
     path, passed = f"{chapter.learner}/{file}", learner.passed_steps(chapter)
-    text = repair.renamed(read(path), chapter.new_names())
+    text = repair.renamed(read(path), chapter.new_names(file))
     if text != read(path):
         kept = learner.rewrite(chapter, file, text)
         if passed:

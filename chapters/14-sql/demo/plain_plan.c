@@ -131,7 +131,7 @@ enum status plain_update(struct plain_sql *db, const struct ast_update *update, 
         if (!found) break;
         TRY(plain_check_row(scan->table, changed->row, error));
         TRY(plain_push_row(db, &new_rows, plain_copy_row(changed), error));
-        TRY(txn_delete(db->txn, plain_row_key(scan, &old->row[0]), error));
+        TRY(plain_sql_delete(db->txn, plain_row_key(scan, &old->row[0]), error));
     }
     for (; new_rows != NULL; new_rows = new_rows->next)
         TRY(plain_insert_row(db, scan->table, new_rows->row, error));

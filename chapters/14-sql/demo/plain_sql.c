@@ -8,16 +8,16 @@ enum status plain_create_table(struct plain_sql *db, struct sql_table *table, st
     TRY(plain_assign_id(db, table, error));
     struct slice id = plain_encode_id(db, table->id);
     struct slice descriptor = plain_encode_table(db, table);
-    TRY(txn_put_absent(db->txn, plain_name_key(db, table->name), id, 0, error));
-    return txn_put(db->txn, plain_descriptor_key(db, table->id), descriptor, error);
+    TRY(plain_sql_put_absent(db->txn, plain_name_key(db, table->name), id, 0, error));
+    return plain_sql_put(db->txn, plain_descriptor_key(db, table->id), descriptor, error);
 }
 
 /* The binder calls this for each table that a statement names. */
 enum status plain_find_table(struct plain_sql *db, const char *name, struct sql_table *table,
                              struct error *error) {
-    TRY(txn_get(db->txn, plain_name_key(db, name), 0, &db->value, error));
+    TRY(plain_sql_get(db->txn, plain_name_key(db, name), 0, &db->value, error));
     uint64_t id = plain_decode_id(buf_slice(&db->value));
-    TRY(txn_get(db->txn, plain_descriptor_key(db, id), 0, &db->value, error));
+    TRY(plain_sql_get(db->txn, plain_descriptor_key(db, id), 0, &db->value, error));
     return plain_decode_table(db, buf_slice(&db->value), table, error);
 }
 
@@ -34,7 +34,7 @@ enum status plain_insert_row(struct plain_sql *db, const struct sql_table *table
     buf_clear(&db->value);
     row_value_encode(&db->value, fields, table->column_count - 1);
 
-    return txn_put_absent(db->txn, buf_slice(&db->key), buf_slice(&db->value), 0, error);
+    return plain_sql_put_absent(db->txn, buf_slice(&db->key), buf_slice(&db->value), 0, error);
 }
 
 /* The executor calls this whenever it needs another row of a table. */
@@ -44,11 +44,11 @@ enum status plain_next_row(struct plain_table_scan *scan, const struct txn_row *
     while (scan->row_count == 0) {
         if (scan->cursor == NULL) {
             if (scan->next_span == scan->span_count) return STATUS_OK;
-            scan->cursor = txn_scan_open(scan->txn, &scan->spans[scan->next_span++]);
+            scan->cursor = plain_sql_scan_open(scan->txn, &scan->spans[scan->next_span++]);
         }
-        TRY(txn_scan_next(scan->cursor, &scan->rows, &scan->row_count, error));
+        TRY(plain_sql_scan_next(scan->cursor, &scan->rows, &scan->row_count, error));
         if (scan->row_count == 0) {
-            txn_scan_close(scan->cursor);
+            plain_sql_scan_close(scan->cursor);
             scan->cursor = NULL;
         }
     }
@@ -65,14 +65,14 @@ enum status plain_run_statement(struct plain_sql *db, struct slice text, struct 
     TRY(plain_bind(db, tree, &bound, error));
     if (bound->kind == AST_CREATE_TABLE) {
         TRY(plain_create_table(db, bound->create_table->table, error));
-        return txn_commit(db->txn, error);
+        return plain_sql_commit(db->txn, error);
     }
 
     TRY(plain_start_query(db, bound, error));
     for (;;) {
         const struct sql_datum *row;
         TRY(plain_fetch_result(db, &row, error));
-        if (row == NULL) return txn_commit(db->txn, error);
+        if (row == NULL) return plain_sql_commit(db->txn, error);
         if (bound->kind == AST_INSERT)
             TRY(plain_insert_row(db, bound->insert->table, row, error));
         else

@@ -42,7 +42,7 @@ static enum status scan_next(void *cursor, uint32_t max_rows, struct sql_row_pag
 
 static void scan_close(void *cursor) {
     struct source_scan *source = cursor;
-    if (source->scan.cursor != NULL) txn_scan_close(source->scan.cursor);
+    if (source->scan.cursor != NULL) plain_sql_scan_close(source->scan.cursor);
     arena_deinit(&source->arena);
     mem_free(source);
 }

@@ -1,5 +1,4 @@
-/* plain_sql_txn.c - the calls of txn.h that plain SQL makes, as calls of plain_txn.h. */
-#define PLAIN_SQL_TXN_SOURCE
+/* plain_sql_txn.c - the reads and writes of plain SQL, as calls of plain_txn.h or txn.h. */
 #include "plain_sql_txn.h"
 
 #include <utlist.h>

@@ -1,8 +1,8 @@
 /* plain_sql_txn.h - puts the tables of plain_sql.h on the transaction of plain_txn.h.
  *
- * plain_sql.c and plain_plan.c are written against txn.h. The macros at the end send their calls
- * here. If the transaction comes from plain_sql_txn_begin, a call goes on to plain_txn.c; otherwise
- * to txn.h itself.
+ * plain_sql.c and plain_plan.c read and write through the functions below. If the transaction comes
+ * from plain_sql_txn_begin, a call goes on to plain_txn.c; otherwise to txn.h. A direct call of
+ * txn.h would bypass the plain transaction, so exercises/tool/mine.py refuses it.
  *
  * plain_txn.c cannot scan, and cannot commit in several ranges. A full transaction with the same
  * snapshot, its `helper`, therefore lists the keys of a span and coordinates the commit. */
@@ -28,8 +28,8 @@ void plain_sql_txn_end(struct plain_sql_txn *txn);
 /* Ends the span just after its first key, so that a scan of it is a single get. */
 void plain_span_of_key(struct txn_scan *span, struct arena *arena);
 
-/* The contracts are in txn.h. On a plain transaction, flags and limits are ignored, and commit and
- * rollback are left to the session. */
+/* Each has the contract of its namesake in txn.h, such as txn_get. On a plain transaction, flags
+ * and limits are ignored, and commit and rollback are left to the session. */
 enum status plain_sql_get(struct txn *txn, struct slice key, unsigned flags, struct buf *value,
                           struct error *error) MUST_CHECK;
 enum status plain_sql_put(struct txn *txn, struct slice key, struct slice value,
@@ -43,19 +43,5 @@ struct txn_cursor *plain_sql_scan_open(struct txn *txn, const struct txn_scan *s
 enum status plain_sql_scan_next(struct txn_cursor *cursor, const struct txn_row **rows,
                                 size_t *count, struct error *error) MUST_CHECK;
 void plain_sql_scan_close(struct txn_cursor *cursor);
-
-/* exercises/tool/mine.py refuses a learner's file that reads or writes through any other
- * function. */
-#ifndef PLAIN_SQL_TXN_SOURCE
-#define txn_get plain_sql_get
-#define txn_put plain_sql_put
-#define txn_put_absent plain_sql_put_absent
-#define txn_delete plain_sql_delete
-#define txn_commit plain_sql_commit
-#define txn_rollback plain_sql_rollback
-#define txn_scan_open plain_sql_scan_open
-#define txn_scan_next plain_sql_scan_next
-#define txn_scan_close plain_sql_scan_close
-#endif
 
 #endif
