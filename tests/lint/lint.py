@@ -36,6 +36,7 @@ LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 712,
               "test_txn_prepare.c": 712, "test_pg_server.c": 749}
 # Directories whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
 FOLDER_ORDER = {
+    "chapters/13-queries": "demo binder+planner+explain schema parser reader".split(),
     "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
     "final/cli": ". commands+sql+check+recover+migrate operations connection local text".split(),
 }

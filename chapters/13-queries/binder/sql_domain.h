@@ -14,21 +14,9 @@
 #define CAIRN_SQL_DOMAIN_H
 
 #include "sql_binder.h"
+#include "sql_stored_function.h"
 
 enum { SQL_DOMAIN_CHECKS_MAX = 100 };
-
-/* The OID that the catalogs show for something of this type and domain, which may be 0. */
-static inline uint32_t sql_declared_oid(uint32_t type_oid, uint32_t domain) {
-    return domain != 0 ? domain : type_oid;
-}
-
-static inline uint32_t sql_argument_oid(const RoutineArgument *arg) {
-    return sql_declared_oid(arg->type_oid, arg->domain_oid);
-}
-
-static inline uint32_t sql_result_oid(const RoutineDescriptor *routine) {
-    return sql_declared_oid(routine->result_oid, routine->result_domain_oid);
-}
 
 /* Binds a type name. For a domain, *out is the base type and *domain its OID, else 0. */
 enum status sql_bind_declared_type(struct sql_build *build, const struct ast_type *type,

@@ -8,6 +8,7 @@
 
 #include "sql_catalog_store.h"
 #include "sql_parts.h"
+#include "sql_routine.h"
 
 /* What dropping the referenced object does to the dependent. */
 enum sql_strength {

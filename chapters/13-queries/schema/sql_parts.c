@@ -1,7 +1,7 @@
 /* sql_parts.c - see sql_parts.h. */
 #include "sql_parts.h"
 
-#include "sql_overload.h"
+#include "sql_stored_function.h"
 
 #define COPY(items, count) ((items) = arena_dup(arena, (items), (count) * sizeof(*(items))))
 #define REMOVE(items, count, place)                                                                \

@@ -2,7 +2,7 @@
 #ifndef CAIRN_SQL_PARTS_H
 #define CAIRN_SQL_PARTS_H
 
-#include "sql_routine.h"
+#include "sql_catalog.h"
 
 /* A part can depend only on parts of the kinds listed after its own, so parts are dropped in this
  * order. */
@@ -82,13 +82,5 @@ struct sql_texts {
 /* Lists the descriptor's SQL texts whose names were resolved at definition, which excludes quoted
  * function bodies. A view's query or a function's body comes first. */
 struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);
-/* Parses a rule for use in a new statement. Its calls of built-in functions get the schema
- * pg_catalog, in *text too, so that no stored function takes their place. */
-enum status sql_parse_rule(struct arena *arena, const char **text, struct ast_expr **out,
-                           struct sql_error *error) MUST_CHECK;
-/* Binds a text only to fill in build->expansions. May suspend. */
-enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
-                            const struct sql_table *table, const struct sql_text *text,
-                            struct sql_error *error) MUST_CHECK;
 
 #endif
