@@ -31,7 +31,7 @@ static enum status attach_routine(struct binder *binder, enum sql_type element,
         return sql_error_set(binder->error, SQLSTATE_UNDEFINED_FUNCTION,
                              "the aggregate's function no longer exists");
     TRY(status);
-    RoutineDescriptor *routine = arena_dup(binder->arena, descriptor->routines[0], sizeof *routine);
+    RoutineDescriptor *routine = arena_dup(binder->arena, descriptor->function, sizeof *routine);
     routine->args = with_actual_types(binder->arena, routine->args, routine->n_args, element);
     routine->outputs =
         with_actual_types(binder->arena, routine->outputs, routine->n_outputs, element);

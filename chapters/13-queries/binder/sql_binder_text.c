@@ -29,7 +29,7 @@ static enum sql_type variable_type(struct sql_build *build, const struct sql_tab
         if (column) *domain = column->domain;
         return column ? column->type.type : SQL_BOOL;
     }
-    const RoutineDescriptor *routine = table->routines[0];
+    const RoutineDescriptor *routine = table->function;
     bool qualified = !numbered && name->table;
     if (qualified && strcmp(name->table, routine->name) != 0) return SQL_UNKNOWN;
     for (size_t i = 0; i < routine->n_args; i++) {
@@ -90,9 +90,10 @@ static enum status bind_stored_query(struct binder *binder, const struct sql_tab
 enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
                             const struct sql_table *table, const struct sql_text *text,
                             struct sql_error *error) {
-    const RoutineDescriptor *routine = table->kind == AST_FUNCTION ? table->routines[0] : NULL;
     struct text_variables variables = {
-        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, routine}, table, build->arena};
+        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, table->function},
+        table,
+        build->arena};
     struct sql_build own = *build;
     struct binder binder = {.build = &own,
                             .arena = own.arena,

@@ -230,11 +230,9 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
 static bool relation_kind(struct parser *parser, int position, const char *command,
                           enum ast_relation_kind *kind) {
     for (*kind = 0; *kind < AST_RELATION_KINDS; (*kind)++) {
-        if (!sql_kind(*kind)->has_own_grammar && parser_accept_word(parser, sql_kind(*kind)->name))
-            return true;
+        const char *word = ast_kind_words(*kind)->word;
+        if (word && parser_accept_word(parser, word)) return true;
     }
-    *kind = AST_DOMAIN;
-    if (parser_accept_word(parser, "domain")) return true;
     *kind = AST_MATERIALIZED_VIEW;
     if (parser_accept(parser, KW_MATERIALIZED)) {
         parser_expect(parser, KW_VIEW);
@@ -278,7 +276,8 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
-    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
+    } else if (kind == AST_TABLE || kind == AST_MATERIALIZED_VIEW || sets_logging || sets_options ||
+               renames) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);
@@ -287,7 +286,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
         parser_sequence(parser, statement, alter->relation, alter->if_exists);
     } else {
         parser_refuse_word(parser, position,
-                           arena_printf(parser->arena, "%s ...", sql_kind(kind)->alter_tag));
+                           arena_printf(parser->arena, "%s ...", ast_kind_words(kind)->alter_tag));
     }
 }
 

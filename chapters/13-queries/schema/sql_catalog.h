@@ -21,6 +21,7 @@
 
 #include "sql_ast.h"
 #include "sql_enum.h"
+#include "sql_kinds.h"
 #include "sql_routine.pb-c.h"
 
 struct sql_expr;
@@ -143,21 +144,48 @@ struct sql_acl {
     uint32_t grant_count;
 };
 
-/* A sequence is a table of one row (sql_sequences.h). */
+/* The copies of other objects in a descriptor, with which it is decoded without the catalog. */
+struct sql_copies {
+    const struct sql_enum *enums; /* enum types and domains (sql_catalog_enum.h) */
+    uint32_t enum_count;
+    RoutineDescriptor **routines; /* stored functions (sql_routine.h) */
+    uint32_t routine_count;
+};
+
+/* NULL if none matches. */
+static inline const struct sql_enum *sql_copies_find_type(const struct sql_copies *copies,
+                                                          struct sql_enum_key key) {
+    return sql_enum_search(copies->enums, copies->enum_count, key);
+}
+
+/* The descriptor of a catalog object of any kind (sql_kinds.h). */
 struct sql_table {
     enum ast_relation_kind kind;
-    uint64_t id;         /* never reused */
-    uint64_t storage_id; /* sql_table_storage */
+    uint64_t id; /* never reused */
     uint64_t version;
+    uint64_t database_id; /* 0: the default database */
+    bool unicode;         /* the database's LC_CTYPE is C.UTF-8 rather than C */
+    const char *schema;   /* "public"; of a schema, "" */
+    const char *name;
+    const char *comment; /* NULL: none */
+    struct sql_acl acl;
+    const uint64_t *uses; /* IDs of the objects that a view's query or a domain's default names */
+    uint32_t use_count;
+    struct sql_copies copies;
+
+    /* The definition of an object that is no relation; NULL in the other kinds. */
+    RoutineDescriptor *function;
+    const struct sql_enum *type; /* of an enum type or a domain */
+
+    /* The rest describes a relation, and is zero in other objects, except that a domain has one
+     * column, and checks. A sequence is a table of one row (sql_sequences.h). */
+    uint64_t storage_id;   /* sql_table_storage */
     uint8_t hash_shards;   /* over how many its rows are spread (sql_shards.h); 0: they are not */
     uint8_t spread_shards; /* the same for rows from a row ID on, set by sql_spreader.h; */
     int64_t spread_from;   /* that row ID */
     uint8_t replicas;      /* of its ranges; 0: as many as usual */
     bool unlogged;         /* only reported: every table is logged and replicated */
     const char *leader_region; /* where its ranges should be led; NULL: no preference */
-    const char *schema;        /* "public" */
-    const char *name;
-    const char *comment;                    /* NULL: none */
     const struct sql_table_column *columns; /* in order of declaration */
     uint32_t column_count;
     const uint32_t *key;  /* indexes into `columns` */
@@ -178,21 +206,10 @@ struct sql_table {
     const uint64_t *referrers; /* ids of tables with foreign keys to this one, perhaps itself */
     uint32_t referrer_count;
     bool references_disabled; /* writes to it neither check foreign keys nor run their actions */
-    const uint64_t *uses; /* IDs of the objects that a view's query or a domain's default names */
-    uint32_t use_count;
-    /* The enum types and domains that it uses (sql_catalog_enum.h). A type lists itself first. */
-    const struct sql_enum *enums;
-    uint32_t enum_count;
-    /* The stored functions that it uses (sql_routine.h); of AST_FUNCTION, itself. */
-    RoutineDescriptor **routines;
-    uint32_t routine_count;
     TriggerDescriptor **triggers; /* by name */
     uint32_t trigger_count;
     uint64_t owner_id;        /* of a sequence: it goes when this table goes, */
     uint32_t owner_column_id; /* or this column of it. 0: it has no owner */
-    uint64_t database_id;     /* 0: the default database */
-    bool unicode;             /* the database's LC_CTYPE is C.UTF-8 rather than C */
-    struct sql_acl acl;
 };
 
 /* Clients know tables by numbers of 32 bits, PostgreSQL's OIDs: from 16384 on 256 for each table,
@@ -227,7 +244,7 @@ static inline uint64_t sql_table_storage(const struct sql_table *table) {
 static inline const struct sql_enum *sql_table_enum_of(const struct sql_table *table,
                                                        uint32_t place) {
     struct sql_enum_key key = {.type = sql_type_enum(table->columns[place].type.type)};
-    return key.type ? sql_enum_search(table->enums, table->enum_count, key) : NULL;
+    return key.type ? sql_copies_find_type(&table->copies, key) : NULL;
 }
 
 static inline bool sql_table_has_inverted(const struct sql_table *table) {

@@ -3,7 +3,6 @@
 
 #include "sql_stored_function.h"
 
-#define COPY(items, count) ((items) = arena_dup(arena, (items), (count) * sizeof(*(items))))
 #define REMOVE(items, count, place)                                                                \
     memmove(SQL_EDIT(void, (items)[place]), &(items)[(place) + 1],                                 \
             (--(count) - (place)) * sizeof(*(items)))
@@ -23,26 +22,20 @@ bool sql_table_find_constraint(const struct sql_table *table, const char *name,
 /* NOLINTBEGIN(bugprone-sizeof-expression): protobuf's lists hold pointers */
 struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table) {
     struct sql_table *copy = arena_dup(arena, table, sizeof(*table));
-    COPY(copy->columns, copy->column_count);
-    COPY(copy->key, copy->key_count);
-    COPY(copy->checks, copy->check_count);
-    COPY(copy->foreign_keys, copy->foreign_key_count);
-    COPY(copy->enums, copy->enum_count);
-    COPY(copy->indexes, copy->index_count);
+    SQL_COPY(arena, copy->columns, copy->column_count);
+    SQL_COPY(arena, copy->key, copy->key_count);
+    SQL_COPY(arena, copy->checks, copy->check_count);
+    SQL_COPY(arena, copy->foreign_keys, copy->foreign_key_count);
+    SQL_COPY(arena, copy->indexes, copy->index_count);
     for (uint32_t i = 0; i < copy->index_count; i++) {
         struct sql_index *index = SQL_EDIT(struct sql_index, copy->indexes[i]);
-        COPY(index->columns, index->column_count);
-        COPY(index->included, index->included_count);
+        SQL_COPY(arena, index->columns, index->column_count);
+        SQL_COPY(arena, index->included, index->included_count);
     }
-    COPY(copy->triggers, copy->trigger_count);
+    SQL_COPY(arena, copy->triggers, copy->trigger_count);
     for (uint32_t i = 0; i < copy->trigger_count; i++)
-        COPY(copy->triggers[i], 1);
-    if (copy->kind != AST_FUNCTION) return copy;
-    COPY(copy->routines, 1);
-    RoutineDescriptor *routine = COPY(copy->routines[0], 1);
-    COPY(routine->args, routine->n_args);
-    for (size_t i = 0; i < routine->n_args; i++)
-        COPY(routine->args[i], 1);
+        SQL_COPY(arena, copy->triggers[i], 1);
+    if (sql_kind(copy->kind)->copy) sql_kind(copy->kind)->copy(arena, copy);
     return copy;
 }
 
@@ -103,29 +96,29 @@ void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_pa
 /* NOLINTEND(bugprone-sizeof-expression) */
 
 const char *sql_object_name(const struct sql_table *object) {
-    return object->kind == AST_FUNCTION ? object->routines[0]->name : object->name;
+    return object->function ? object->function->name : object->name;
 }
 
 const char *sql_object_noun(const struct sql_table *object) {
-    return object->kind == AST_FUNCTION ? sql_routine_noun(object->routines[0]->procedure)
-                                        : sql_kind(object->kind)->name;
+    return object->function ? sql_routine_noun(object->function->procedure)
+                            : sql_kind(object->kind)->name;
 }
 
 void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
                       const char *name) {
     if (schema) copy->schema = schema;
     copy->name = name ? name : sql_object_name(copy);
-    if (sql_kind_is(copy->kind, AST_TYPE)) {
-        SQL_EDIT(struct sql_enum, copy->enums[0])->schema = copy->schema;
-        SQL_EDIT(struct sql_enum, copy->enums[0])->name = copy->name;
-    } else if (copy->kind == AST_FUNCTION) {
-        copy->routines[0]->schema = arena_strdup(arena, copy->schema);
-        copy->routines[0]->name = arena_strdup(arena, copy->name);
-        copy->name = sql_slot_key(arena, copy->name, copy->routines[0]->slot);
-    }
+    if (sql_kind(copy->kind)->rename) sql_kind(copy->kind)->rename(arena, copy);
 }
 
-static void add_text(struct arena *arena, struct sql_texts *texts, struct sql_text text) {
+void sql_needs_add(struct arena *arena, struct sql_needs *needs, uint64_t id,
+                   enum sql_strength strength) {
+    if (id == 0) return;
+    ARENA_GROW(arena, needs->items, needs->count);
+    needs->items[needs->count++] = (struct sql_need){id, strength};
+}
+
+void sql_texts_add(struct arena *arena, struct sql_texts *texts, struct sql_text text) {
     if (*text.text == NULL || **text.text == '\0') return;
     ARENA_GROW(arena, texts->items, texts->count);
     texts->items[texts->count++] = text;
@@ -133,18 +126,12 @@ static void add_text(struct arena *arena, struct sql_texts *texts, struct sql_te
 
 struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table) {
 #define ADD(kind, place, form, text, type, bound)                                                  \
-    add_text(arena, &texts,                                                                        \
-             (struct sql_text){                                                                    \
-                 {table->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
+    sql_texts_add(arena, &texts,                                                                   \
+                  (struct sql_text){                                                               \
+                      {table->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
     struct sql_texts texts = {0};
-    const RoutineDescriptor *routine = table->kind == AST_FUNCTION ? table->routines[0] : NULL;
     ADD(SQL_PART_WHOLE, 0, SQL_TEXT_QUERY, table->query, SQL_UNKNOWN, NULL);
-    if (routine && routine->bound_body)
-        ADD(SQL_PART_WHOLE, 0, SQL_TEXT_BODY, routine->body, sql_routine_type(routine->result_oid),
-            NULL);
-    for (size_t i = 0; routine && i < routine->n_args; i++)
-        ADD(SQL_PART_WHOLE, 0, SQL_TEXT_ARGUMENT, routine->args[i]->default_text,
-            sql_routine_type(routine->args[i]->type_oid), NULL);
+    if (sql_kind(table->kind)->list_texts) sql_kind(table->kind)->list_texts(arena, table, &texts);
     for (uint32_t i = 0; i < table->column_count; i++) {
         const struct sql_table_column *column = &table->columns[i];
         ADD(column->generation == AST_STORED ? SQL_PART_COLUMN : SQL_PART_DEFAULT, i, SQL_TEXT_RULE,

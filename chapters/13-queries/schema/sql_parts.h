@@ -41,6 +41,9 @@ bool sql_table_find_constraint(const struct sql_table *table, const char *name,
  * copy. */
 struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table);
 #define SQL_EDIT(type, member) ((type *)(uintptr_t) & (member))
+/* Makes a pointer point to a copy of its `count` items. */
+#define SQL_COPY(arena, items, count)                                                              \
+    ((items) = arena_dup(arena, items, (count) * sizeof(*(items))))
 /* Removes a part from a result of sql_table_copy. Nothing may depend on the part, and the parts
  * after it move up. A primary key is replaced by the hidden key, so the caller must then rewrite
  * the rows. */
@@ -55,6 +58,31 @@ const char *sql_object_name(const struct sql_table *object);
 const char *sql_object_noun(const struct sql_table *object);
 /* Adjusts keys and indexes after a column was inserted (1) or removed (-1) at `place`. */
 void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by);
+
+/* ---- dependencies ---------------------------------------------------------------------------- */
+
+/* What dropping the referenced object does to the dependent. */
+enum sql_strength {
+    SQL_DEPENDS_NORMAL,      /* CASCADE drops it; otherwise the statement fails */
+    SQL_DEPENDS_EMBEDDED,    /* the same, and its descriptor holds a copy of the object */
+    SQL_DEPENDS_WEAK,        /* CASCADE drops it; otherwise it is left broken, with a warning */
+    SQL_DEPENDS_REPLACEABLE, /* CASCADE drops it; otherwise it uses an equivalent object */
+    SQL_DEPENDS_AUTO,        /* it is dropped silently */
+    SQL_DEPENDS_INTERNAL,    /* the same, and it cannot be dropped alone */
+};
+
+/* The objects that a definition depends on. */
+struct sql_needs {
+    struct sql_need {
+        uint64_t id;
+        enum sql_strength strength;
+    } * items;
+    size_t count;
+};
+
+/* Does nothing if `id` is 0. */
+void sql_needs_add(struct arena *arena, struct sql_needs *needs, uint64_t id,
+                   enum sql_strength strength);
 
 /* ---- stored texts ---------------------------------------------------------------------------- */
 
@@ -79,6 +107,8 @@ struct sql_texts {
     size_t count;
 };
 
+/* Does nothing if the text is NULL or empty. */
+void sql_texts_add(struct arena *arena, struct sql_texts *texts, struct sql_text text);
 /* Lists the descriptor's SQL texts whose names were resolved at definition, which excludes quoted
  * function bodies. A view's query or a function's body comes first. */
 struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);

@@ -6,8 +6,8 @@ const char *sql_routine_key(struct arena *arena, const char *name) {
 }
 
 const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id) {
-    for (uint32_t i = 0; i < table->routine_count; i++)
-        if (table->routines[i]->id == id) return table->routines[i];
+    for (uint32_t i = 0; i < table->copies.routine_count; i++)
+        if (table->copies.routines[i]->id == id) return table->copies.routines[i];
     return NULL;
 }
 

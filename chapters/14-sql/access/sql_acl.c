@@ -118,9 +118,7 @@ uint32_t sql_database_owner(const DatabaseDescriptor *database) {
 }
 
 enum ast_grant_target sql_acl_target(const struct sql_table *table) {
-    if (table->kind == AST_FUNCTION) return AST_ON_FUNCTIONS;
-    if (table->kind == AST_SCHEMA) return AST_ON_SCHEMA;
-    return table->kind == AST_SEQUENCE ? AST_ON_SEQUENCE : AST_ON_TABLE;
+    return sql_kind(table->kind)->grant_target;
 }
 
 struct sql_acl sql_acl_of_public_schema(const DatabaseDescriptor *database, struct arena *arena) {

@@ -70,17 +70,20 @@ static enum status add_identity_right(struct txn *txn, const struct sql_table *s
     return STATUS_OK;
 }
 
+static uint64_t hash_function(const RoutineDescriptor *function, struct arena *arena,
+                              uint64_t hash) {
+    uint8_t *bytes = arena_alloc(arena, routine_descriptor__get_packed_size(function));
+    return checksum64(slice_of(bytes, routine_descriptor__pack(function, bytes)), hash);
+}
+
 static uint64_t hash_definition(const struct sql_table *object, struct arena *arena) {
     uint64_t hash = sql_table_storage(object);
     if (object->query) hash = checksum64(slice_of_string(object->query), hash);
     for (uint32_t i = 0; i < object->column_count; i++)
         hash = checksum64(slice_of(&object->columns[i].id, sizeof object->columns[i].id), hash);
-    for (uint32_t i = 0; i < object->routine_count; i++) {
-        const RoutineDescriptor *routine = object->routines[i];
-        uint8_t *bytes = arena_alloc(arena, routine_descriptor__get_packed_size(routine));
-        hash = checksum64(slice_of(bytes, routine_descriptor__pack(routine, bytes)), hash);
-    }
-    return hash;
+    for (uint32_t i = 0; i < object->copies.routine_count; i++)
+        hash = hash_function(object->copies.routines[i], arena, hash);
+    return object->function ? hash_function(object->function, arena, hash) : hash;
 }
 
 static enum status read_rights(const struct sql_context *context, struct txn *txn,

@@ -84,23 +84,33 @@ static ProtobufCBinaryData pack_domain(const struct sql_table *domain, struct ar
     return rpc_bytes(copy);
 }
 
-static void pack_enums(const struct sql_table *table, struct arena *arena, TableDescriptor *out) {
-    out->n_enums = table->enum_count;
-    out->enums = ARENA_ARRAY(arena, EnumDescriptor *, table->enum_count);
-    for (uint32_t i = 0; i < table->enum_count; i++) {
-        const struct sql_enum *from = &table->enums[i];
-        EnumDescriptor *wire = out->enums[i] = ARENA_NEW(arena, EnumDescriptor);
-        enum_descriptor__init(wire);
-        wire->oid = sql_type_oid(from->type);
-        wire->schema = text_of(from->schema);
-        wire->name = text_of(from->name);
-        wire->n_values = from->count;
-        wire->values = ARENA_ARRAY(arena, ProtobufCBinaryData, from->count);
-        for (uint32_t v = 0; v < from->count; v++)
-            wire->values[v] = rpc_bytes(from->values[v]);
-        if (from->domain && table->kind != AST_DOMAIN)
-            wire->domain = pack_domain(from->domain, arena);
+static EnumDescriptor *pack_enum(const struct sql_enum *type, struct arena *arena) {
+    EnumDescriptor *wire = ARENA_NEW(arena, EnumDescriptor);
+    enum_descriptor__init(wire);
+    wire->oid = sql_type_oid(type->type);
+    wire->schema = text_of(type->schema);
+    wire->name = text_of(type->name);
+    wire->n_values = type->count;
+    wire->values = ARENA_ARRAY(arena, ProtobufCBinaryData, type->count);
+    for (uint32_t v = 0; v < type->count; v++)
+        wire->values[v] = rpc_bytes(type->values[v]);
+    return wire;
+}
+
+/* An object's own definition is stored as the first of its copies. A function holds no other. */
+static void pack_definitions(const struct sql_table *table, struct arena *arena,
+                             TableDescriptor *out) {
+    const struct sql_copies *copies = &table->copies;
+    out->enums = ARENA_ARRAY(arena, EnumDescriptor *, copies->enum_count + 1);
+    if (table->type) out->enums[out->n_enums++] = pack_enum(table->type, arena);
+    for (uint32_t i = 0; i < copies->enum_count; i++) {
+        const struct sql_enum *type = &copies->enums[i];
+        EnumDescriptor *wire = out->enums[out->n_enums++] = pack_enum(type, arena);
+        if (type->domain) wire->domain = pack_domain(type->domain, arena);
     }
+    out->routines =
+        table->function ? SQL_EDIT(RoutineDescriptor *, table->function) : copies->routines;
+    out->n_routines = table->function ? 1 : copies->routine_count;
 }
 
 AclDescriptor *sql_acl_pack(const struct sql_acl *acl, struct arena *arena) {
@@ -248,9 +258,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
         wire.indexes[i - 1] = pack_index(table, &table->indexes[i], &arena);
     wire.next_index_id = table->next_index_id;
     wire.rows = table->rows;
-    pack_enums(table, &arena, &wire);
-    wire.routines = table->routines;
-    wire.n_routines = table->routine_count;
+    pack_definitions(table, &arena, &wire);
     wire.triggers = table->triggers;
     wire.n_triggers = table->trigger_count;
     wire.n_checks = table->check_count;
@@ -422,20 +430,19 @@ static bool copy_enums(const TableDescriptor *wire, struct arena *arena, struct 
                               (uint32_t)from->n_values,        NULL};
         if (!sql_type_is_enum(enums[i].type)) return false;
     }
-    table->enums = enums;
-    table->enum_count = (uint32_t)wire->n_enums;
-    if (wire->kind == AST_DOMAIN) return wire->n_enums > 0;
-    return wire->kind != AST_TYPE || wire->n_enums == 1;
+    table->copies.enums = enums;
+    table->copies.enum_count = (uint32_t)wire->n_enums;
+    return true;
 }
 
 /* A domain holds no copy of another, so this recurses only once. */
 static enum status copy_domains(const TableDescriptor *wire, struct arena *arena,
                                 struct sql_table *table, struct sql_error *error) {
-    for (size_t i = 0; wire->kind != AST_DOMAIN && i < wire->n_enums; i++) {
+    for (size_t i = 0; sql_kind_may_embed(table->kind, AST_DOMAIN) && i < wire->n_enums; i++) {
         if (wire->enums[i]->domain.len == 0) continue;
         struct sql_table *domain = ARENA_NEW(arena, struct sql_table);
         TRY(sql_table_decode(rpc_slice(wire->enums[i]->domain), arena, domain, error));
-        SQL_EDIT(struct sql_enum, table->enums[i])->domain = domain;
+        SQL_EDIT(struct sql_enum, table->copies.enums[i])->domain = domain;
     }
     return STATUS_OK;
 }
@@ -451,13 +458,13 @@ static void *copy_message(const ProtobufCMessage *message, struct arena *arena) 
 
 static bool copy_routines(const TableDescriptor *wire, struct arena *arena,
                           struct sql_table *table) {
-    table->routine_count = (uint32_t)wire->n_routines;
+    table->copies.routine_count = (uint32_t)wire->n_routines;
     table->trigger_count = (uint32_t)wire->n_triggers;
-    table->routines = ARENA_ARRAY(arena, RoutineDescriptor *, wire->n_routines);
+    table->copies.routines = ARENA_ARRAY(arena, RoutineDescriptor *, wire->n_routines);
     table->triggers = ARENA_ARRAY(arena, TriggerDescriptor *, wire->n_triggers);
     for (size_t i = 0; i < wire->n_routines; i++) {
-        table->routines[i] = copy_message(&wire->routines[i]->base, arena);
-        if (!table->routines[i]) return false;
+        table->copies.routines[i] = copy_message(&wire->routines[i]->base, arena);
+        if (!table->copies.routines[i]) return false;
     }
     for (size_t i = 0; i < wire->n_triggers; i++) {
         table->triggers[i] = copy_message(&wire->triggers[i]->base, arena);
@@ -465,7 +472,7 @@ static bool copy_routines(const TableDescriptor *wire, struct arena *arena,
         if (!table->triggers[i] || (function_id != 0 && !sql_table_routine(table, function_id)))
             return false;
     }
-    return wire->kind != AST_FUNCTION || wire->n_routines == 1;
+    return true;
 }
 
 struct sql_acl sql_acl_unpack(const AclDescriptor *wire, struct arena *arena) {
@@ -531,6 +538,8 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
         if (wire->key[i] >= wire->n_columns) return false;
         key[i] = wire->key[i];
     }
+    table->function = NULL;
+    table->type = NULL;
     table->id = wire->id;
     table->version = wire->version;
     table->database_id = wire->database_id;
@@ -567,6 +576,11 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     return copy_routines(wire, arena, table) && copy_indexes(wire, arena, table);
 }
 
+static enum status report_damage(struct sql_error *error) {
+    sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
+    return STATUS_CORRUPT;
+}
+
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) {
     struct arena scratch;
@@ -580,18 +594,15 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     enum status status = valid ? copy_domains(wire, arena, out, error) : STATUS_OK;
     arena_deinit(&scratch);
     TRY(status);
-    if (!valid) {
-        sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
-        return STATUS_CORRUPT;
-    }
+    if (!valid) return report_damage(error);
     TRY(sql_bind_rules(arena, out, error));
     TRY(sql_bind_indexes(arena, out, error));
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
     SQL_EDIT(struct sql_index, out->indexes[0])->clustered = clustered;
-    if (out->kind == AST_DOMAIN)
-        SQL_EDIT(struct sql_enum, out->enums[0])->domain = arena_dup(arena, out, sizeof(*out));
-    return STATUS_OK;
+    const struct sql_kind *kind = sql_kind(out->kind);
+    return !kind->take_definition || kind->take_definition(arena, out) ? STATUS_OK
+                                                                       : report_damage(error);
 }
 
 static bool begins(const char *text, const char *prefix) {

@@ -7,7 +7,8 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
     const struct sql_table *table;
     for (size_t i = pins && (key.schema || !key.name) ? pins->count : 0; i > 0; i--) {
         table = sql_catalog_pinned_at(pins, i - 1);
-        *out = sql_enum_search(table->enums, table->enum_count, key);
+        *out = table->type ? sql_enum_search(table->type, 1, key) : NULL;
+        if (!*out) *out = sql_copies_find_type(&table->copies, key);
         if (*out) return STATUS_OK;
     }
     if (!pins) view->pins = &view->used;
@@ -16,10 +17,8 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
                  : sql_catalog_view_find_id(view, sql_table_id(key.type), &table, error);
     view->pins = pins;
     TRY(status);
-    *out = table->enums;
-    return sql_kind_is(table->kind, AST_TYPE) && table->database_id == view->database_id
-               ? STATUS_OK
-               : STATUS_NOT_FOUND;
+    *out = table->type;
+    return table->type && table->database_id == view->database_id ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 enum status sql_catalog_find_enum(struct sql_catalog_view *view, struct sql_enum_key key,

@@ -5,7 +5,6 @@
 
 #include "sql_ast_walk.h"
 #include "sql_catalog_codec.h"
-#include "sql_domain.h"
 #include "sql_overload.h"
 #include "sql_parser.h"
 
@@ -14,7 +13,6 @@ struct collector {
     const struct sql_graph *graph;
     struct sql_catalog_view *view;
     struct sql_dependencies list;
-    struct sql_enum *types; /* the renewed copies */
     const struct sql_table *table;
     struct sql_part part; /* whose dependencies are being added */
     struct arena *arena;
@@ -70,7 +68,7 @@ static void add_columns(struct collector *c, const struct sql_table *table, cons
 
 /* Of all the parts of a table that use a column, only a generated column needs CASCADE. */
 static void add_own_column(struct collector *c, uint32_t place) {
-    if (c->table->kind == AST_DOMAIN) return;
+    if (!sql_is_relation(c->table)) return; /* a domain's column is no part of its own */
     add(c, (struct sql_part){c->table->id, SQL_PART_COLUMN, place},
         c->part.kind == SQL_PART_COLUMN ? SQL_DEPENDS_NORMAL : SQL_DEPENDS_AUTO);
 }
@@ -93,13 +91,14 @@ static enum status visit_name(void *arg, const struct ast_expr *node) {
     const struct sql_table *table = c->table;
     if (node->kind == AST_CAST && node->type->schema) {
         struct sql_enum_key key = {.schema = node->type->schema, .name = node->type->name};
-        const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
+        const struct sql_enum *type = sql_copies_find_type(&table->copies, key);
         return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
     }
     /* A function may embed a domain, so a domain lists the functions of its default in `uses`. */
-    if (node->kind != AST_CALL || !node->schema || table->kind == AST_DOMAIN) return STATUS_OK;
+    if (node->kind != AST_CALL || !node->schema || !sql_kind_may_embed(table->kind, AST_FUNCTION))
+        return STATUS_OK;
     const RoutineDescriptor *copy =
-        sql_find_pinned_copy(table->routines, table->routine_count, node);
+        sql_find_pinned_copy(table->copies.routines, table->copies.routine_count, node);
     return add_named(c, copy ? copy->id : 0, node->schema,
                      sql_slot_key(c->arena, node->name, node->slot));
 }
@@ -117,7 +116,7 @@ static enum status collect_rule(struct collector *c, const struct sql_text *rule
     if (c->part.kind == SQL_PART_DEFAULT) {
         const char *rest = *rule->text;
         add_own_column(c, c->part.place);
-        if (c->table->kind == AST_DOMAIN) begin(c, SQL_PART_WHOLE, 0);
+        if (!sql_is_relation(c->table)) begin(c, SQL_PART_WHOLE, 0);
         for (uint64_t id = c->table->columns[c->part.place].sequence_id; id != 0;
              id = sql_default_next_relation(&rest))
             add(c, sql_whole(id), SQL_DEPENDS_NORMAL);
@@ -189,35 +188,21 @@ static void collect_owner(struct collector *c) {
         add(c, sql_whole(sequence->owner_id), SQL_DEPENDS_AUTO);
 }
 
-static void collect_aggregate(struct collector *c, const AggregateDescriptor *aggregate) {
-    add_type(c, sql_routine_type(aggregate->state_oid));
-    for (size_t i = 0; i < aggregate->n_functions; i++)
-        if (aggregate->functions[i]->id != 0)
-            add(c, sql_whole(aggregate->functions[i]->id), SQL_DEPENDS_NORMAL);
-}
-
-/* The one place that knows where a descriptor refers to others. */
+/* Only this and a kind's list_needs know where a descriptor refers to others. */
 static enum status collect(struct collector *c) {
     const struct sql_table *table = c->table;
     struct sql_texts texts = sql_table_texts(c->arena, table);
+    struct sql_needs needs = {0};
     begin(c, SQL_PART_WHOLE, 0);
     add_objects(c, table->uses, table->use_count, SQL_DEPENDS_NORMAL);
     if (table->owner_id != 0) collect_owner(c);
-    if (table->kind == AST_FUNCTION) {
-        const RoutineDescriptor *routine = table->routines[0];
-        for (size_t i = 0; i < routine->n_args; i++)
-            add_type(c, sql_routine_type(sql_argument_oid(routine->args[i])));
-        add_type(c, sql_routine_type(sql_result_oid(routine)));
-        for (size_t i = 0; i < routine->n_outputs; i++)
-            add_type(c, sql_routine_type(sql_argument_oid(routine->outputs[i])));
-        if (routine->result_table != 0)
-            add(c, sql_whole(routine->result_table), SQL_DEPENDS_NORMAL);
-        add_objects(c, routine->uses, routine->n_uses, SQL_DEPENDS_WEAK);
-        if (routine->aggregate) collect_aggregate(c, routine->aggregate);
-    }
+    if (sql_kind(table->kind)->list_needs)
+        sql_kind(table->kind)->list_needs(c->arena, table, &needs);
+    for (size_t i = 0; i < needs.count; i++)
+        add(c, sql_whole(needs.items[i].id), needs.items[i].strength);
     for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
         const struct sql_table_column *column = &table->columns[i];
-        if (!table->query && table->kind != AST_DOMAIN) begin(c, SQL_PART_COLUMN, i);
+        if (!table->query && sql_is_relation(table)) begin(c, SQL_PART_COLUMN, i);
         add_type(c, column->domain ? column->domain : column->type.type);
     }
     for (size_t i = 0; i < texts.count; i++)
@@ -266,29 +251,13 @@ enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables table
 
 /* ---- embedded copies ------------------------------------------------------------------------- */
 
-static void embed_type(struct collector *c, struct sql_table *table, struct sql_enum type) {
-    if (sql_enum_search(c->types, table->enum_count, (struct sql_enum_key){.type = type.type}))
-        return;
-    ARENA_GROW(c->arena, c->types, table->enum_count);
-    c->types[table->enum_count++] = type;
-    table->enums = c->types;
-}
-
 static enum status embed(struct collector *c, struct sql_table *table, uint64_t id) {
     struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(id)};
     struct sql_table object = {0};
-    if (sql_table_routine(table, id) || sql_enum_search(table->enums, table->enum_count, key))
-        return STATUS_OK;
+    if (sql_table_routine(table, id) || sql_copies_find_type(&table->copies, key)) return STATUS_OK;
     TRY(sql_catalog_read_uncached(c->view->txn, id, c->arena, &object, c->error));
-    if (sql_kind(object.kind)->rank <= sql_kind(table->kind)->rank) return STATUS_NOT_FOUND;
-    if (object.kind == AST_FUNCTION) table->routines[table->routine_count++] = object.routines[0];
-    for (uint32_t i = 0; i < object.enum_count; i++) {
-        /* A call checks its arguments against their domains, and a domain brings its enum types. */
-        const struct sql_table *domain = object.enums[i].domain;
-        if (object.kind == AST_TYPE) embed_type(c, table, object.enums[i]);
-        for (uint32_t k = 0; domain && k < domain->enum_count; k++)
-            embed_type(c, table, domain->enums[k]);
-    }
+    if (!sql_kind_may_embed(table->kind, object.kind)) return STATUS_NOT_FOUND;
+    sql_kind(object.kind)->embed(c->arena, &object, &table->copies);
     return STATUS_OK;
 }
 
@@ -298,12 +267,7 @@ enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
     struct collector c = {.view = view, .table = table, .arena = arena, .error = error};
     enum status status = collect(&c);
     *out = c.list;
-    table->enum_count = 0;
-    if (sql_kind_is(table->kind, AST_TYPE)) embed_type(&c, table, table->enums[0]);
-    if (table->kind != AST_FUNCTION) {
-        table->routines = ARENA_ARRAY(arena, RoutineDescriptor *, out->count);
-        table->routine_count = 0;
-    }
+    table->copies = (struct sql_copies){0};
     for (size_t i = 0; i < out->count && status == STATUS_OK; i++) {
         if (out->items[i].strength == SQL_DEPENDS_EMBEDDED)
             status = embed(&c, table, out->items[i].referenced.id);

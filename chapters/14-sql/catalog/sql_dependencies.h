@@ -10,16 +10,6 @@
 #include "sql_parts.h"
 #include "sql_routine.h"
 
-/* What dropping the referenced object does to the dependent. */
-enum sql_strength {
-    SQL_DEPENDS_NORMAL,      /* CASCADE drops it; otherwise the statement fails */
-    SQL_DEPENDS_EMBEDDED,    /* the same, and its descriptor holds a copy of the object */
-    SQL_DEPENDS_WEAK,        /* CASCADE drops it; otherwise it is left broken, with a warning */
-    SQL_DEPENDS_REPLACEABLE, /* CASCADE drops it; otherwise it uses an equivalent object */
-    SQL_DEPENDS_AUTO,        /* it is dropped silently */
-    SQL_DEPENDS_INTERNAL,    /* the same, and it cannot be dropped alone */
-};
-
 struct sql_dependency {
     struct sql_part dependent, referenced;
     enum sql_strength strength;

@@ -100,7 +100,7 @@ static enum status note_call(void *arg, const struct ast_expr *node) {
                         calls->error));
     for (size_t i = 0; i < found.count; i++) {
         calls->any = true;
-        calls->any_writes |= may_write(calls->build, found.items[i].descriptor->routines[0]);
+        calls->any_writes |= may_write(calls->build, found.items[i].descriptor->function);
     }
     return STATUS_OK;
 }

@@ -24,7 +24,7 @@ enum status ddl_drop(struct ddl *ddl) {
         enum ast_relation_kind kind = ddl_kind_of(object, part);
         if (!sql_kind_is(kind, statement->kind)) {
             status = ddl_refuse_kind(ddl, name->name, statement->kind);
-            sql_error_hint(ddl->error, "Use %s to remove %s %s.", sql_kind(kind)->drop_tag,
+            sql_error_hint(ddl->error, "Use %s to remove %s %s.", ast_kind_words(kind)->drop_tag,
                            kind == AST_INDEX ? "an" : "a", sql_kind(kind)->name);
             return status;
         }

@@ -52,7 +52,7 @@ static const struct ast_type *type_of(struct arena *arena, const struct sql_tabl
     bool array = sql_type_is_array(typed.type);
     enum sql_type element = array ? sql_type_element(typed.type) : typed.type;
     const struct sql_enum *enumeration =
-        sql_enum_search(source->enums, source->enum_count, (struct sql_enum_key){.type = element});
+        sql_copies_find_type(&source->copies, (struct sql_enum_key){.type = element});
     struct ast_type type = {.schema = enumeration ? enumeration->schema : "pg_catalog",
                             .name = enumeration ? enumeration->name : sql_type_info(element)->name,
                             .array = array,

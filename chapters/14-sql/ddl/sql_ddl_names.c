@@ -126,10 +126,10 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct 
     }
     if (table->kind != AST_FUNCTION) return whole;
     const char *args = "";
-    for (size_t i = 0; i < table->routines[0]->n_args; i++) {
-        enum sql_type type = sql_routine_type(sql_argument_oid(table->routines[0]->args[i]));
+    for (size_t i = 0; i < table->function->n_args; i++) {
+        enum sql_type type = sql_routine_type(sql_argument_oid(table->function->args[i]));
         const struct sql_enum *own =
-            sql_enum_search(table->enums, table->enum_count, (struct sql_enum_key){.type = type});
+            sql_copies_find_type(&table->copies, (struct sql_enum_key){.type = type});
         args = arena_printf(arena, "%s%s%s", args, i > 0 ? "," : "",
                             own ? visible_name(ddl, own->schema, own->name)
                                 : sql_build_type_name(ddl_build(ddl), type));

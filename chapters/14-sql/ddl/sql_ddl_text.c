@@ -169,14 +169,14 @@ static void edit_qualifier(struct editor *editor) {
 static enum status edit_labels(struct editor *editor, struct sql_datum value) {
     struct sql_array members;
     struct buf text = BUF_INIT;
-    TRY(sql_array_members(editor->arena, &value, editor->after->enums->type, &members,
+    TRY(sql_array_members(editor->arena, &value, editor->after->type->type, &members,
                           editor->error));
     for (uint32_t i = 0; i < members.count; i++) {
         struct sql_datum *member = &members.elements[i];
         int place = member->is_null
                         ? -1
-                        : sql_enum_find(editor->before->enums, sql_enum_label(member->text));
-        if (place >= 0) member->text = editor->after->enums->values[place];
+                        : sql_enum_find(editor->before->type, sql_enum_label(member->text));
+        if (place >= 0) member->text = editor->after->type->values[place];
     }
     if (sql_type_is_array(value.type))
         TRY(sql_array_close(editor->arena, &members, &value, editor->error));
@@ -221,7 +221,7 @@ static void edit_name(struct editor *editor) {
     }
     if (sql_is_mark(&editor->tokens[end])) end += 2;
     replace(editor, editor->at, end,
-            sql_routine_pinned_name(editor->arena, editor->after->routines[0]));
+            sql_routine_pinned_name(editor->arena, editor->after->function));
 }
 
 /* f(x) becomes g(x) AS f. */
@@ -294,9 +294,9 @@ static enum status edit(struct editor *editor, const struct sql_text *text) {
 /* Without the binder, the type of a string is unknown. */
 static bool may_spell_change(const char *string, const struct sql_table *before,
                              const struct sql_table *after) {
-    for (uint32_t i = 0; before->kind == AST_TYPE && i < before->enums->count; i++) {
-        struct slice label = sql_enum_label(before->enums->values[i]);
-        if (sql_enum_find(after->enums, label) < 0 &&
+    for (uint32_t i = 0; before->type && i < before->type->count; i++) {
+        struct slice label = sql_enum_label(before->type->values[i]);
+        if (sql_enum_find(after->type, label) < 0 &&
             memmem(string, strlen(string), label.data, label.len))
             return true;
     }
@@ -326,7 +326,7 @@ static bool find_mentions(struct editor *editor, const struct sql_graph_node *no
         bool has_mark = sql_is_mark(&token[3]), is_call = has_mark || token[3].self == '(';
         uint32_t slot = has_mark ? (uint32_t)token[4].integer : 0;
         if (is_call != (object->kind == AST_FUNCTION)) continue;
-        if (is_call && !sql_same_slot(slot, object->routines[0]->slot)) continue;
+        if (is_call && !sql_same_slot(slot, object->function->slot)) continue;
         if (object->kind != AST_FUNCTION && is_range_name(editor, object->schema)) return false;
         bool has_alias = token[3].keyword == KW_AS || token[3].kind == TOKEN_IDENTIFIER;
         sql_build_mention(build, (struct sql_mention){sql_is_relation(object) ? SQL_MENTION_FROM

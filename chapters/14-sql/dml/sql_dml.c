@@ -36,7 +36,7 @@ static bool assigns_to(const struct sql_plan_write *write, const struct sql_expr
 static enum status check_calls(const struct dml *dml, struct sql_error *error) {
     const struct sql_table *table = dml->plan->table;
     bool inserts = dml->inserted.table != NULL;
-    if (table->routine_count == 0 || (!inserts && !dml->changed.table)) return STATUS_OK;
+    if (table->copies.routine_count == 0 || (!inserts && !dml->changed.table)) return STATUS_OK;
     for (uint32_t i = 0; i < table->check_count; i++)
         TRY(sql_access_check_calls(dml->context, table->checks[i].bound, error));
     for (uint32_t i = 1; i < table->index_count; i++) {

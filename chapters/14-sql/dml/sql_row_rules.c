@@ -180,7 +180,7 @@ enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_con
     const struct sql_table *table = rules->table;
     const struct sql_column **truths =
         ARENA_ARRAY(context->arena, const struct sql_column *, table->check_count);
-    for (uint32_t c = 0; table->enum_count > 0 && c < table->column_count; c++)
+    for (uint32_t c = 0; table->copies.enum_count > 0 && c < table->column_count; c++)
         TRY(renew_labels(rules, c, context->arena, error));
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_column *value;

@@ -508,7 +508,7 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
         const struct sql_table *type = system_find_type(question.system, oid);
         const struct system_relation *relation = system_find_row_type(question.system, oid);
         out->is_null = !type && !relation && (oid == 0 || oid >= SQL_USER_TYPES);
-        out->boolean = !type || system_is_enum_visible(question.system, type->enums);
+        out->boolean = !type || system_is_enum_visible(question.system, type->type);
         if (relation) out->boolean = system_is_row_type_visible(question.system, relation);
         return STATUS_OK;
     }

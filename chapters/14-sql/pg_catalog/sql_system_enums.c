@@ -8,7 +8,7 @@
 
 static int compare_type(const void *key, const void *item) {
     enum sql_type left = *(const enum sql_type *)key;
-    enum sql_type right = (*(const struct sql_table *const *)item)->enums->type;
+    enum sql_type right = (*(const struct sql_table *const *)item)->type->type;
     return (left > right) - (left < right);
 }
 
@@ -28,7 +28,7 @@ bool system_is_enum_visible(const struct sql_system *system, const struct sql_en
         struct sql_enum_key key = {.schema = *at, .name = type->name};
         if (strcmp(*at, type->schema) == 0) return true;
         for (size_t i = 0; i < system->type_count; i++) {
-            if (sql_enum_search(system->types[i]->enums, 1, key)) return false;
+            if (sql_enum_search(system->types[i]->type, 1, key)) return false;
         }
     }
     return false;
@@ -59,7 +59,7 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
     if (!sql_type_enum(type)) return sql_type_info(type)->format_name;
     const struct sql_table *found = system_find_type(system, oid);
     if (!found) return NULL;
-    const char *schema = system_is_enum_visible(system, found->enums) ? NULL : found->schema;
+    const char *schema = system_is_enum_visible(system, found->type) ? NULL : found->schema;
     const char *name = sql_quote_qualified(&system->arena, schema, found->name);
     return sql_type_is_enum(type) ? name : arena_printf(&system->arena, "%s[]", name);
 }
@@ -67,7 +67,7 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
 /* Values do not refer to these OIDs, so the labels of each type are simply numbered. */
 static void list_labels(struct system_rows *rows) {
     for (size_t t = 0; t < rows->system->type_count; t++) {
-        const struct sql_enum *type = rows->system->types[t]->enums;
+        const struct sql_enum *type = rows->system->types[t]->type;
         for (uint32_t i = 0; i < type->count; i++)
             ROW(rows, number((uint32_t)(sql_table_id(type->type) * SQL_ENUM_LABELS_MAX + i)),
                 number(sql_type_oid(type->type)), sql_datum_float(i + 1),

@@ -237,9 +237,9 @@ static enum status want_mentioned(struct loader *loader, const struct sql_table 
         want(loader, table->foreign_keys[i].parent_id);
     for (uint32_t i = 0; i < table->column_count; i++)
         want(loader, table->columns[i].sequence_id);
-    for (uint32_t i = 0; i < table->enum_count; i++)
-        want(loader, sql_table_id(table->enums[i].type));
-    if (table->kind == AST_FUNCTION) want(loader, table->routines[0]->result_table);
+    for (uint32_t i = 0; i < table->copies.enum_count; i++)
+        want(loader, sql_table_id(table->copies.enums[i].type));
+    if (table->kind == AST_FUNCTION) want(loader, table->function->result_table);
     return STATUS_OK;
 }
 

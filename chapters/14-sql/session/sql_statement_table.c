@@ -10,14 +10,14 @@
 /* ---- names that depend on the statement ------------------------------------------------------ */
 
 static const char *drop_tag(const struct ast_statement *s) {
-    return sql_kind(s->drop->kind)->drop_tag;
+    return ast_kind_words(s->drop->kind)->drop_tag;
 }
 static const char *alter_tag(const struct ast_statement *s) {
     if (s->alter_table->actions[0].kind == AST_CLUSTER) return "CLUSTER";
-    return sql_kind(s->alter_table->kind)->alter_tag;
+    return ast_kind_words(s->alter_table->kind)->alter_tag;
 }
 static const char *owner_tag(const struct ast_statement *s) {
-    return sql_kind(s->annotation->kind)->alter_tag;
+    return ast_kind_words(s->annotation->kind)->alter_tag;
 }
 static const char *extension_tag(const struct ast_statement *s) { return s->extension->tag; }
 static const char *global_tag(const struct ast_statement *s) { return s->global->tag; }

@@ -184,8 +184,9 @@ enum status sql_command_show_columns(struct sql_command *command) {
         const char **row = add_row(&rows);
         row[0] = column->name;
         row[1] = sql_type_format(command->arena, column->type.type, column->type.typmod);
-        struct sql_build build = {
-            .arena = command->arena, .enums = table->enums, .enum_count = table->enum_count};
+        struct sql_build build = {.arena = command->arena,
+                                  .enums = table->copies.enums,
+                                  .enum_count = table->copies.enum_count};
         if (sql_type_enum(column->type.type))
             row[1] = sql_build_type_name(&build, column->type.type);
         if (column->domain) row[1] = sql_build_type_name(&build, column->domain);

@@ -125,7 +125,7 @@ static enum status renew_label(struct pl_frame *frame, const struct bound_statem
     struct sql_enum_key key = {.type = sql_type_enum(value->type)};
     for (uint32_t i = 0; bound && i < bound->access_count; i++) {
         const struct sql_table *table = bound->accesses[i].table;
-        const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
+        const struct sql_enum *type = sql_copies_find_type(&table->copies, key);
         if (type && sql_has_rows(table) &&
             sql_enum_renew(&frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
             return STATUS_OK;
@@ -137,7 +137,7 @@ static enum status renew_label(struct pl_frame *frame, const struct bound_statem
                                                    &frame->scratch, &type, frame->error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     struct sql_datum renewed = *value;
-    if (sql_enum_renew(&frame->scratch, type.enums, &renewed, &(struct sql_error){0}) == STATUS_OK)
+    if (sql_enum_renew(&frame->scratch, type.type, &renewed, &(struct sql_error){0}) == STATUS_OK)
         *value = renewed;
     return STATUS_OK;
 }

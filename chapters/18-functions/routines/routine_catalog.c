@@ -47,7 +47,7 @@ static const RoutineDescriptor *shown_routine(struct sql_system *system,
     struct sql_texts texts = sql_table_texts(&system->arena, copy);
     for (size_t i = 0; i < texts.count; i++)
         *texts.items[i].text = system_shown_text(system, descriptor, *texts.items[i].text);
-    return copy->routines[0];
+    return copy->function;
 }
 
 enum parameter_list { WITH_DEFAULTS, WITHOUT_DEFAULTS, TABLE_COLUMNS };
@@ -242,7 +242,7 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
 }
 
 static void add_aggregate(struct system_rows *rows, const struct sql_table *descriptor) {
-    const AggregateDescriptor *aggregate = descriptor->routines[0]->aggregate;
+    const AggregateDescriptor *aggregate = descriptor->function->aggregate;
     uint32_t oids[2] = {0};
     if (!aggregate) return;
     for (size_t i = 0; i < aggregate->n_functions && i < ARRAY_LEN(oids); i++) {
@@ -273,7 +273,7 @@ static struct standard_type standard_type_of(struct sql_system *system, uint32_t
 }
 
 static const char *specific_name(struct sql_system *system, const struct sql_table *descriptor) {
-    return arena_printf(&system->arena, "%s_%u", descriptor->routines[0]->name,
+    return arena_printf(&system->arena, "%s_%u", descriptor->function->name,
                         sql_table_oid(descriptor->id));
 }
 
@@ -450,8 +450,7 @@ static const char *signature_of(struct sql_system *system, const RoutineDescript
 
 static const char *about_function(struct sql_system *system, enum sql_question question,
                                   const struct sql_table *descriptor, bool with_types) {
-    if (question == SQL_ASK_NAME && with_types)
-        return signature_of(system, descriptor->routines[0]);
+    if (question == SQL_ASK_NAME && with_types) return signature_of(system, descriptor->function);
     if (question == SQL_ASK_NAME)
         return visible_name(system, descriptor->schema, sql_object_name(descriptor));
     const RoutineDescriptor *routine = shown_routine(system, descriptor);
@@ -497,7 +496,7 @@ enum status routine_answer(struct sql_context *context, enum sql_question questi
     if (!is_ours || args[0].integer <= SQL_USER_TYPES) return STATUS_NOT_FOUND;
     TRY(system_about(context, (uint32_t)args[0].integer, &system, error));
     for (size_t i = 0; question == SQL_ASK_FUNCTION && i < system->function_count; i++) {
-        const RoutineDescriptor *routine = system->functions[i]->routines[0];
+        const RoutineDescriptor *routine = system->functions[i]->function;
         if (routine->aggregate && sql_table_oid(routine->id) == args[0].integer)
             return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE,
                                  "\"%s\" is an aggregate function", routine->name);

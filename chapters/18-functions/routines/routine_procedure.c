@@ -34,9 +34,9 @@ static enum status describe_call(struct sql_session *session, struct sql_prepare
 
 const RoutineDescriptor *routine_called_by(const struct sql_prepared *call) {
     const struct bound_access *access = call->bound->accesses;
-    while (access->table->kind != AST_FUNCTION || !access->table->routines[0]->procedure)
+    while (access->table->kind != AST_FUNCTION || !access->table->function->procedure)
         access++;
-    return access->table->routines[0];
+    return access->table->function;
 }
 
 static enum status run_call(struct sql_command *command) {

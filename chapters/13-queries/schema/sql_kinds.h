@@ -1,0 +1,64 @@
+/* sql_kinds.h - what differs between the kinds of catalog object.
+ *
+ * Each row of SQL_KINDS (sql_ast_kinds.h) names a struct sql_kind. The code that stores, renames
+ * and drops objects works through it, and treats columns, checks, indexes and triggers alike for
+ * every kind that has them. Everything here is pure, and results live in `arena`. */
+#ifndef CAIRN_SQL_KINDS_H
+#define CAIRN_SQL_KINDS_H
+
+#include "sql_ast_access.h"
+
+struct sql_table;
+struct sql_copies;
+struct sql_needs;
+struct sql_texts;
+
+enum { SQL_RANK_MAX = 3 };
+
+struct sql_kind {
+    const char *name;                  /* in messages */
+    uint32_t class_oid;                /* of the system catalog that lists it */
+    const char *undefined, *duplicate; /* SQLSTATEs */
+    const char *relkind;               /* in pg_class; NULL: it is not a relation */
+    enum ast_grant_target grant_target;
+    bool has_rows;
+    int rank; /* a descriptor embeds copies only of objects of a higher rank */
+
+    /* The operations on the object's own definition. NULL: there is nothing to do. */
+
+    /* The stored form lists the definition as the first of the copies. Takes it from there, in a
+     * descriptor that has just been decoded. False if that is damaged. */
+    bool (*take_definition)(struct arena *arena, struct sql_table *object);
+    /* Gives a result of sql_table_copy a definition that may be edited. */
+    void (*copy)(struct arena *arena, struct sql_table *copy);
+    /* Follows a change of copy->schema or copy->name. */
+    void (*rename)(struct arena *arena, struct sql_table *copy);
+    /* Adds the SQL texts that a rename of another object must rewrite. */
+    void (*list_texts)(struct arena *arena, const struct sql_table *object, struct sql_texts *out);
+    /* Adds the objects that it depends on, other than those in `uses`. */
+    void (*list_needs)(struct arena *arena, const struct sql_table *object, struct sql_needs *out);
+    /* Adds what a descriptor that uses the object must hold. Required if the rank is not 0. */
+    void (*embed)(struct arena *arena, const struct sql_table *object, struct sql_copies *into);
+};
+
+#define X(kind, operations, tag, word) extern const struct sql_kind operations;
+SQL_KINDS(X)
+#undef X
+
+static inline const struct sql_kind *sql_kind(enum ast_relation_kind kind) {
+#define X(kind, operations, tag, word) &(operations),
+    static const struct sql_kind *const kinds[] = {SQL_KINDS(X)};
+#undef X
+    return kinds[kind];
+}
+
+/* May a statement about the kind `written` name an object of this kind? A domain is a type too. */
+static inline bool sql_kind_is(enum ast_relation_kind kind, enum ast_relation_kind written) {
+    return kind == written || (kind == AST_DOMAIN && written == AST_TYPE);
+}
+
+static inline bool sql_kind_may_embed(enum ast_relation_kind kind, enum ast_relation_kind other) {
+    return sql_kind(kind)->rank < sql_kind(other)->rank;
+}
+
+#endif
