@@ -1,6 +1,6 @@
 /* sql_domain.h - domains: a base type with a default, NOT NULL and CHECK constraints.
  *
- *  1. A domain is a descriptor of kind AST_DOMAIN, without rows. Its first column, "value", has the
+ *  1. A domain has a descriptor of kind AST_DOMAIN, without a key. Its one column, "value", has the
  *     base type, the default and NOT NULL, and its checks are over that column. So they are stored,
  *     printed and renamed like those of a table.
  *  2. A descriptor that uses a domain holds a copy of it among its enum types (sql_catalog_enum.h).
@@ -23,7 +23,7 @@ enum status sql_bind_declared_type(struct sql_build *build, const struct ast_typ
                                    struct sql_typed *out, uint32_t *domain,
                                    struct sql_error *error) MUST_CHECK;
 /* Completes the descriptor of a new domain with its base type, default and constraints. The caller
- * has set the name and the hidden key. Fails with 42804 for an invalid base type, and with 0A000 if
+ * has set the name. Fails with 42804 for an invalid base type, and with 0A000 if
  * the domain uses another domain. */
 enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
                             struct sql_table *domain, struct sql_error *error) MUST_CHECK;

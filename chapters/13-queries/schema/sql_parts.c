@@ -54,11 +54,11 @@ void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by) {
     }
 }
 
-static void use_hidden_key(struct arena *arena, struct sql_table *copy) {
+void sql_table_use_hidden_key(struct arena *arena, struct sql_table *copy) {
     uint32_t last = copy->column_count++;
     struct sql_table_column *columns =
         ARENA_ARRAY(arena, struct sql_table_column, copy->column_count);
-    memcpy(columns, copy->columns, last * sizeof(*columns));
+    if (last > 0) memcpy(columns, copy->columns, last * sizeof(*columns));
     columns[last] = (struct sql_table_column){.id = copy->next_column_id++,
                                               .name = SQL_ROWID_NAME,
                                               .type = SQL_TYPED(SQL_INT8),
@@ -78,7 +78,7 @@ void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_pa
     } else if (part.kind == SQL_PART_CHECK) {
         REMOVE(copy->checks, copy->check_count, part.place);
     } else if (part.kind == SQL_PART_INDEX && part.place == 0) {
-        use_hidden_key(arena, copy);
+        sql_table_use_hidden_key(arena, copy);
     } else if (part.kind == SQL_PART_INDEX) {
         REMOVE(copy->indexes, copy->index_count, part.place);
     } else if (part.kind == SQL_PART_COLUMN) {

@@ -48,6 +48,8 @@ struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *ta
  * after it move up. A primary key is replaced by the hidden key, so the caller must then rewrite
  * the rows. */
 void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part);
+/* Appends a hidden column with the next ID, and makes it the primary key. */
+void sql_table_use_hidden_key(struct arena *arena, struct sql_table *copy);
 /* Renames a result of sql_table_copy. A NULL `schema` or `name` stays unchanged. */
 void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
                       const char *name);

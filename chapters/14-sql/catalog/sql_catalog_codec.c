@@ -211,9 +211,21 @@ static ForeignKeyDescriptor *pack_foreign_key(const struct sql_foreign_key *key,
     return wire;
 }
 
+/* The stored form of every object has a primary key. One that is no relation gets a hidden column
+ * for it here, which decoding removes. */
+static const struct sql_table *with_key(const struct sql_table *object, struct arena *arena) {
+    struct sql_table *keyed = arena_dup(arena, object, sizeof(*object));
+    keyed->next_column_id = 1;
+    sql_table_use_hidden_key(arena, keyed);
+    keyed->next_column_id = object->next_column_id;
+    keyed->index_count = 1;
+    return keyed;
+}
+
 void sql_table_encode(const struct sql_table *table, struct buf *out) {
     struct arena arena;
     arena_init(&arena, 0);
+    if (!sql_is_relation(table)) table = with_key(table, &arena);
     TableDescriptor wire = TABLE_DESCRIPTOR__INIT;
     wire.id = table->id;
     wire.version = table->version;
@@ -581,6 +593,16 @@ static enum status report_damage(struct sql_error *error) {
     return STATUS_CORRUPT;
 }
 
+/* Of an object that is no relation: undoes with_key and pack_definitions. */
+static enum status finish_object(struct arena *arena, struct sql_table *object,
+                                 struct sql_error *error) {
+    const struct sql_kind *kind = sql_kind(object->kind);
+    object->column_count--;
+    object->key_count = object->index_count = 0;
+    if (!kind->take_definition || kind->take_definition(arena, object)) return STATUS_OK;
+    return report_damage(error);
+}
+
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) {
     struct arena scratch;
@@ -596,13 +618,12 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     TRY(status);
     if (!valid) return report_damage(error);
     TRY(sql_bind_rules(arena, out, error));
+    if (!sql_is_relation(out)) return finish_object(arena, out, error);
     TRY(sql_bind_indexes(arena, out, error));
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
     SQL_EDIT(struct sql_index, out->indexes[0])->clustered = clustered;
-    const struct sql_kind *kind = sql_kind(out->kind);
-    return !kind->take_definition || kind->take_definition(arena, out) ? STATUS_OK
-                                                                       : report_damage(error);
+    return STATUS_OK;
 }
 
 static bool begins(const char *text, const char *prefix) {

@@ -1,6 +1,6 @@
 /* sql_catalog_enum.h - enum types and domains in the catalog.
  *
- * A type is a descriptor without rows (AST_TYPE, AST_DOMAIN). Every descriptor that uses a type
+ * A type has a descriptor of kind AST_TYPE or AST_DOMAIN. Every descriptor that uses a type
  * holds a copy of the type's definition. So a descriptor is decoded without further reads, and the
  * table's fence covers its types: an INSERT still takes one round trip. ALTER TYPE stores these
  * descriptors again, in its transaction.
