@@ -111,11 +111,7 @@ enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
     TRY(bind_table(binder, &relation, &table));
     if (table->kind != AST_TABLE) {
         (void)sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot copy %s %s \"%s\"",
-                            copy->from ? "to" : "from",
-                            table->kind == AST_VIEW ? "view"
-                            : table->query          ? "materialized view"
-                                                    : "sequence",
-                            table->name);
+                            copy->from ? "to" : "from", sql_kind(table->kind)->name, table->name);
         if (!copy->from) sql_error_hint(binder->error, "Try the COPY (SELECT ...) TO variant.");
         return STATUS_INVALID;
     }

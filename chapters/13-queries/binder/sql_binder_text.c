@@ -22,7 +22,7 @@ static bool is_record(const struct sql_table *table, const char *name) {
 static enum sql_type variable_type(struct sql_build *build, const struct sql_table *table,
                                    const struct ast_expr *name, uint32_t *domain) {
     bool numbered = name->kind == AST_PARAM;
-    if (table->kind != AST_FUNCTION) {
+    if (!table->function) {
         if (numbered || !is_record(table, name->table)) return SQL_UNKNOWN;
         const struct sql_table_column *column =
             sql_table_public_column(table, (uint32_t)strtoul(name->name, NULL, 10));

@@ -235,6 +235,15 @@ static inline bool sql_has_rows(const struct sql_table *table) {
     return sql_kind(table->kind)->has_rows;
 }
 
+static inline bool sql_has_row_type(const struct sql_table *table) {
+    return sql_kind(table->kind)->has_row_type;
+}
+
+/* The schema that the object lies in, or is. */
+static inline const char *sql_object_schema(const struct sql_table *object) {
+    return object->kind == AST_SCHEMA ? object->name : object->schema;
+}
+
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
 static inline uint64_t sql_table_storage(const struct sql_table *table) {
     return table->storage_id != 0 ? table->storage_id : table->id;

@@ -22,7 +22,9 @@ struct sql_kind {
     const char *relkind;               /* in pg_class; NULL: it is not a relation */
     enum ast_grant_target grant_target;
     bool has_rows;
-    int rank; /* a descriptor embeds copies only of objects of a higher rank */
+    bool has_row_type; /* a relation whose columns users declare */
+    bool is_lockable;  /* by LOCK TABLE */
+    int rank;          /* a descriptor embeds copies only of objects of a higher rank */
 
     /* The operations on the object's own definition. NULL: there is nothing to do. */
 

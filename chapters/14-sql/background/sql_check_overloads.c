@@ -17,7 +17,7 @@ static const struct sql_table *find_function(const struct search *search, const 
                                              const RoutineDescriptor *caller) {
     for (size_t i = 0; i < search->all.count; i++) {
         const struct sql_table *other = search->all.items[i];
-        if (other->kind == AST_FUNCTION && other->database_id == search->database_id &&
+        if (other->function && other->database_id == search->database_id &&
             other->id != caller->id && strcmp(other->function->name, name) == 0)
             return other;
     }

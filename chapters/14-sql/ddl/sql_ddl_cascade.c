@@ -176,7 +176,7 @@ static enum status remove_parts(struct cascade *cascade, struct victim *victims)
             TRY(sql_catalog_forget_index(ddl->catalog, before, victim->part.place, ddl->error));
         sql_table_remove(ddl->arena, after, victim->part);
     }
-    if (before->kind == AST_DOMAIN) return ddl_store(ddl, after); /* and its copies */
+    if (!sql_is_relation(before)) return ddl_store(ddl, after); /* and its copies */
     bool is_named = named.id == before->id, loses_key = before->key_name && !after->key_name;
     if (!is_named && (largest >= SQL_PART_CHECK ||
                       (largest == SQL_PART_FOREIGN_KEY && named.kind != SQL_PART_WHOLE)))

@@ -145,7 +145,7 @@ static enum status find_source(struct ddl *ddl, const struct ast_relation *name,
     if (!sql_is_relation(*out))
         return sql_error_set_at(ddl->error, name->position, SQLSTATE_UNDEFINED_TABLE,
                                 "relation \"%s\" does not exist", name->name);
-    if ((*out)->kind == AST_SEQUENCE) {
+    if (!sql_has_row_type(*out)) {
         (void)sql_error_set_at(ddl->error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                "relation \"%s\" is invalid in LIKE clause", name->name);
         sql_error_detail(ddl->error, "This operation is not supported for sequences.");

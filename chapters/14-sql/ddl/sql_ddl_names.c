@@ -124,7 +124,7 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct 
     case SQL_PART_WHOLE:
         break;
     }
-    if (table->kind != AST_FUNCTION) return whole;
+    if (!table->function) return whole;
     const char *args = "";
     for (size_t i = 0; i < table->function->n_args; i++) {
         enum sql_type type = sql_routine_type(sql_argument_oid(table->function->args[i]));

@@ -23,8 +23,7 @@ struct cleanup {
 };
 
 static bool is_doomed(const struct cleanup *cleanup, const struct sql_table *object) {
-    return cleanup->is_abandoned(cleanup->server,
-                                 object->kind == AST_SCHEMA ? object->name : object->schema);
+    return cleanup->is_abandoned(cleanup->server, sql_object_schema(object));
 }
 
 static enum status in_transaction(struct cleanup *cleanup,

@@ -215,7 +215,7 @@ static void edit_argument(struct editor *editor, int64_t number) {
 
 static void edit_name(struct editor *editor) {
     size_t end = end_of_name(editor);
-    if (editor->after->kind != AST_FUNCTION) {
+    if (!editor->after->function) {
         replace(editor, editor->at, end, new_name(editor));
         return;
     }
@@ -325,9 +325,9 @@ static bool find_mentions(struct editor *editor, const struct sql_graph_node *no
             continue;
         bool has_mark = sql_is_mark(&token[3]), is_call = has_mark || token[3].self == '(';
         uint32_t slot = has_mark ? (uint32_t)token[4].integer : 0;
-        if (is_call != (object->kind == AST_FUNCTION)) continue;
+        if (is_call != (object->function != NULL)) continue;
         if (is_call && !sql_same_slot(slot, object->function->slot)) continue;
-        if (object->kind != AST_FUNCTION && is_range_name(editor, object->schema)) return false;
+        if (!object->function && is_range_name(editor, object->schema)) return false;
         bool has_alias = token[3].keyword == KW_AS || token[3].kind == TOKEN_IDENTIFIER;
         sql_build_mention(build, (struct sql_mention){sql_is_relation(object) ? SQL_MENTION_FROM
                                                                               : SQL_MENTION_NAME,

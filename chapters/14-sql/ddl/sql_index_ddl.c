@@ -63,8 +63,7 @@ static enum status check_calls(struct sql_context *context, const struct bound_s
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < bound->access_count && status == STATUS_OK; i++) {
         const struct sql_table *used = bound->accesses[i].table;
-        if (used->kind == AST_FUNCTION)
-            status = sql_access_check_call(context, used->function, &refusal);
+        if (used->function) status = sql_access_check_call(context, used->function, &refusal);
     }
     if (status == STATUS_OK) return STATUS_OK;
     struct ast_expr one = {.kind = AST_INTEGER, .depth = 1, .integer = 1};

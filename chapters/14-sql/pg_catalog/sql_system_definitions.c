@@ -79,7 +79,7 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
     struct sql_table_column target = {.name = "", .type = type};
     struct sql_expr *expr;
     struct sql_error ignored;
-    if (table->kind == AST_DOMAIN && table->use_count > 0) { /* it has no copies of functions */
+    if (!sql_kind_may_embed(table->kind, AST_FUNCTION) && table->use_count > 0) {
         build.objects = &system->context->objects;
         build.stored_text = true;
     }

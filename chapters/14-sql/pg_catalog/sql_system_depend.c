@@ -77,9 +77,7 @@ static void add_dependency(struct system_rows *rows, const struct sql_table *dep
 static void add_type_dependencies(struct system_rows *rows, const struct sql_table *table) {
     uint32_t oid = sql_table_oid(table->id);
     const struct system_relation *relation = system_find_relation(rows->system, oid);
-    uint32_t type = sql_kind_is(table->kind, AST_TYPE) ? oid
-                    : relation                         ? system_row_type(relation)
-                                                       : 0;
+    uint32_t type = table->type ? oid : relation ? system_row_type(relation) : 0;
     if (type == 0) return;
     struct address element = {OID_PG_TYPE, type, 0};
     add_row(rows, (struct address){OID_PG_TYPE, type + 1, 0}, element, "i");

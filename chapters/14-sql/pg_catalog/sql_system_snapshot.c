@@ -116,10 +116,10 @@ static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
         if (table->kind == AST_SCHEMA) {
             ARENA_GROW(&system->arena, system->schemas, system->schema_count);
             system->schemas[system->schema_count++] = table;
-        } else if (table->kind == AST_FUNCTION) {
+        } else if (table->function) {
             ARENA_GROW(&system->arena, system->functions, system->function_count);
             system->functions[system->function_count++] = table;
-        } else if (sql_kind_is(table->kind, AST_TYPE)) {
+        } else if (table->type) {
             ARENA_GROW(&system->arena, system->types, system->type_count);
             system->types[system->type_count++] = table;
             add_constraints(system, &constraints, table);
@@ -239,7 +239,7 @@ static enum status want_mentioned(struct loader *loader, const struct sql_table 
         want(loader, table->columns[i].sequence_id);
     for (uint32_t i = 0; i < table->copies.enum_count; i++)
         want(loader, sql_table_id(table->copies.enums[i].type));
-    if (table->kind == AST_FUNCTION) want(loader, table->function->result_table);
+    if (table->function) want(loader, table->function->result_table);
     return STATUS_OK;
 }
 

@@ -34,7 +34,7 @@ static enum status describe_call(struct sql_session *session, struct sql_prepare
 
 const RoutineDescriptor *routine_called_by(const struct sql_prepared *call) {
     const struct bound_access *access = call->bound->accesses;
-    while (access->table->kind != AST_FUNCTION || !access->table->function->procedure)
+    while (!access->table->function || !access->table->function->procedure)
         access++;
     return access->table->function;
 }
