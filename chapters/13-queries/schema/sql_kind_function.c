@@ -2,6 +2,13 @@
 #include "sql_parts.h"
 #include "sql_stored_function.h"
 
+/* A function holds no copy of another. */
+static void put_definition(struct arena *arena, struct sql_table *stored) {
+    (void)arena;
+    stored->copies.routines = &stored->function;
+    stored->copies.routine_count = 1;
+}
+
 static bool take_definition(struct arena *arena, struct sql_table *object) {
     (void)arena;
     if (object->copies.routine_count != 1) return false;
@@ -79,6 +86,7 @@ const struct sql_kind sql_function_kind = {.name = "function",
                                            .duplicate = "42723",
                                            .grant_target = AST_ON_FUNCTIONS,
                                            .rank = 1,
+                                           .put_definition = put_definition,
                                            .take_definition = take_definition,
                                            .copy = copy_function,
                                            .rename = rename_function,

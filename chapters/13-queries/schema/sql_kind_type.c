@@ -38,9 +38,16 @@ static void embed(struct arena *arena, const struct sql_table *object, struct sq
         add_copy(arena, &object->copies.enums[i], into);
 }
 
+static void put_definition(struct arena *arena, struct sql_table *stored) {
+    struct sql_copies all = {0};
+    embed(arena, stored, &all);
+    SQL_EDIT(struct sql_enum, all.enums[0])->domain = NULL; /* it is this descriptor */
+    stored->copies = all;
+}
+
 #define TYPE                                                                                       \
     .name = "type", .class_oid = 1247, .undefined = "42704", .duplicate = "42710",                 \
-    .rename = rename_type, .embed = embed
+    .put_definition = put_definition, .rename = rename_type, .embed = embed
 
 const struct sql_kind sql_enum_kind = {TYPE, .rank = 3, .take_definition = take_enum};
 const struct sql_kind sql_domain_kind = {TYPE, .rank = 2, .take_definition = take_domain};

@@ -28,8 +28,10 @@ struct sql_kind {
 
     /* The operations on the object's own definition. NULL: there is nothing to do. */
 
-    /* The stored form lists the definition as the first of the copies. Takes it from there, in a
-     * descriptor that has just been decoded. False if that is damaged. */
+    /* The stored form lists the definition as the first of the copies. Puts it there, in a shallow
+     * copy of a descriptor that is about to be encoded. */
+    void (*put_definition)(struct arena *arena, struct sql_table *stored);
+    /* Takes it from there, in a descriptor that has just been decoded. False if that is damaged. */
     bool (*take_definition)(struct arena *arena, struct sql_table *object);
     /* Gives a result of sql_table_copy a definition that may be edited. */
     void (*copy)(struct arena *arena, struct sql_table *copy);

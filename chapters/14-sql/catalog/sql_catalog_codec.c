@@ -94,23 +94,18 @@ static EnumDescriptor *pack_enum(const struct sql_enum *type, struct arena *aren
     wire->values = ARENA_ARRAY(arena, ProtobufCBinaryData, type->count);
     for (uint32_t v = 0; v < type->count; v++)
         wire->values[v] = rpc_bytes(type->values[v]);
+    if (type->domain) wire->domain = pack_domain(type->domain, arena);
     return wire;
 }
 
-/* An object's own definition is stored as the first of its copies. A function holds no other. */
-static void pack_definitions(const struct sql_table *table, struct arena *arena,
-                             TableDescriptor *out) {
-    const struct sql_copies *copies = &table->copies;
-    out->enums = ARENA_ARRAY(arena, EnumDescriptor *, copies->enum_count + 1);
-    if (table->type) out->enums[out->n_enums++] = pack_enum(table->type, arena);
-    for (uint32_t i = 0; i < copies->enum_count; i++) {
-        const struct sql_enum *type = &copies->enums[i];
-        EnumDescriptor *wire = out->enums[out->n_enums++] = pack_enum(type, arena);
-        if (type->domain) wire->domain = pack_domain(type->domain, arena);
-    }
-    out->routines =
-        table->function ? SQL_EDIT(RoutineDescriptor *, table->function) : copies->routines;
-    out->n_routines = table->function ? 1 : copies->routine_count;
+static void pack_copies(const struct sql_copies *copies, struct arena *arena,
+                        TableDescriptor *out) {
+    out->n_enums = copies->enum_count;
+    out->enums = ARENA_ARRAY(arena, EnumDescriptor *, copies->enum_count);
+    for (uint32_t i = 0; i < copies->enum_count; i++)
+        out->enums[i] = pack_enum(&copies->enums[i], arena);
+    out->n_routines = copies->routine_count;
+    out->routines = copies->routines;
 }
 
 AclDescriptor *sql_acl_pack(const struct sql_acl *acl, struct arena *arena) {
@@ -211,21 +206,23 @@ static ForeignKeyDescriptor *pack_foreign_key(const struct sql_foreign_key *key,
     return wire;
 }
 
-/* The stored form of every object has a primary key. One that is no relation gets a hidden column
- * for it here, which decoding removes. */
-static const struct sql_table *with_key(const struct sql_table *object, struct arena *arena) {
-    struct sql_table *keyed = arena_dup(arena, object, sizeof(*object));
-    keyed->next_column_id = 1;
-    sql_table_use_hidden_key(arena, keyed);
-    keyed->next_column_id = object->next_column_id;
-    keyed->index_count = 1;
-    return keyed;
+/* An object that is no relation is stored like a table: with a hidden primary key, and with its
+ * definition among the copies. */
+static const struct sql_table *to_stored_form(const struct sql_table *object, struct arena *arena) {
+    const struct sql_kind *kind = sql_kind(object->kind);
+    struct sql_table *stored = arena_dup(arena, object, sizeof(*object));
+    stored->next_column_id = 1;
+    sql_table_use_hidden_key(arena, stored);
+    stored->next_column_id = object->next_column_id;
+    stored->index_count = 1;
+    if (kind->put_definition) kind->put_definition(arena, stored);
+    return stored;
 }
 
 void sql_table_encode(const struct sql_table *table, struct buf *out) {
     struct arena arena;
     arena_init(&arena, 0);
-    if (!sql_is_relation(table)) table = with_key(table, &arena);
+    if (!sql_is_relation(table)) table = to_stored_form(table, &arena);
     TableDescriptor wire = TABLE_DESCRIPTOR__INIT;
     wire.id = table->id;
     wire.version = table->version;
@@ -270,7 +267,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
         wire.indexes[i - 1] = pack_index(table, &table->indexes[i], &arena);
     wire.next_index_id = table->next_index_id;
     wire.rows = table->rows;
-    pack_definitions(table, &arena, &wire);
+    pack_copies(&table->copies, &arena, &wire);
     wire.triggers = table->triggers;
     wire.n_triggers = table->trigger_count;
     wire.n_checks = table->check_count;
@@ -593,9 +590,9 @@ static enum status report_damage(struct sql_error *error) {
     return STATUS_CORRUPT;
 }
 
-/* Of an object that is no relation: undoes with_key and pack_definitions. */
-static enum status finish_object(struct arena *arena, struct sql_table *object,
-                                 struct sql_error *error) {
+/* Reverses to_stored_form. */
+static enum status from_stored_form(struct arena *arena, struct sql_table *object,
+                                    struct sql_error *error) {
     const struct sql_kind *kind = sql_kind(object->kind);
     object->column_count--;
     object->key_count = object->index_count = 0;
@@ -618,7 +615,7 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     TRY(status);
     if (!valid) return report_damage(error);
     TRY(sql_bind_rules(arena, out, error));
-    if (!sql_is_relation(out)) return finish_object(arena, out, error);
+    if (!sql_is_relation(out)) return from_stored_form(arena, out, error);
     TRY(sql_bind_indexes(arena, out, error));
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
