@@ -235,7 +235,7 @@ enum status bind_written_table(struct binder *binder, const struct ast_relation 
         return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "writing to a view is not supported");
     return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
-                         (*out)->query ? "materialized view" : "sequence", relation->name);
+                         sql_kind((*out)->kind)->name, relation->name);
 }
 
 enum status bind_target_column(struct binder *binder, const struct sql_table *table,

@@ -158,7 +158,9 @@ static inline const struct sql_enum *sql_copies_find_type(const struct sql_copie
     return sql_enum_search(copies->enums, copies->enum_count, key);
 }
 
-/* The descriptor of a catalog object of any kind (sql_kinds.h). */
+/* The descriptor of a catalog object of any kind (sql_kinds.h). The kinds share one struct because
+ * they share parts: a view and a domain have columns, a domain has checks, and a sequence is read
+ * as a table. So the code that caches, renames and drops objects handles each part once. */
 struct sql_table {
     enum ast_relation_kind kind;
     uint64_t id; /* never reused */
@@ -237,6 +239,11 @@ static inline bool sql_has_rows(const struct sql_table *table) {
 
 static inline bool sql_has_row_type(const struct sql_table *table) {
     return sql_kind(table->kind)->has_row_type;
+}
+
+/* Is it replaced by its query where a statement reads it? Many system catalogs are, too. */
+static inline bool sql_is_view(const struct sql_table *table) {
+    return table->query && table->kind != AST_MATERIALIZED_VIEW;
 }
 
 /* The schema that the object lies in, or is. */

@@ -108,7 +108,7 @@ static enum ast_relation_kind kind_of(const struct system_relation *relation) {
     const struct sql_table *table = relation->table;
     if (relation->index) return AST_INDEX;
     if (sql_system_is(table)) return relation->oid >= OID_FIRST_VIEW ? AST_VIEW : AST_TABLE;
-    return table->query && table->kind != AST_MATERIALIZED_VIEW ? AST_VIEW : table->kind;
+    return sql_is_view(table) ? AST_VIEW : table->kind;
 }
 
 /* In PostgreSQL, triggers also enforce the foreign keys from and to a table. */
@@ -124,7 +124,7 @@ static void list_classes(struct system_rows *rows) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
         enum ast_relation_kind kind = kind_of(relation);
-        bool is_heap = kind == AST_TABLE || kind == AST_MATERIALIZED_VIEW;
+        bool is_heap = sql_kind(kind)->has_rows;
         bool is_stored = sql_has_rows(table) && kind != AST_VIEW && !sql_system_is(table);
         ROW(rows, number(relation->oid), text(relation->name),
             number(system_schema_oid(rows->system, table->schema)),
