@@ -5,7 +5,6 @@
 
 #include <inttypes.h>
 
-#include "mem.h"
 #include "range_cut.h"
 #include "range_survey.h"
 #include "ranges_internal.h"
@@ -25,18 +24,16 @@ enum {
 
 struct range_splitter {
     struct range_splitter_options options;
-    struct env_timer timer;
-    uint64_t pause_ns;
     uint64_t leisure_ns; /* from then on a deferred range may be surveyed */
     uint64_t range;      /* that is being surveyed or cut; it may leave the node meanwhile */
     uint64_t epoch;      /* its epoch and churn when the survey began */
     struct store_churn churn;
     struct range_survey survey;
     struct range_cut cut;
-    size_t cuts;           /* how many of the survey's borders were asked for */
-    bool knows_pieces;     /* the survey's sizes still describe what is being cut */
-    uint64_t late_bytes;   /* written since the survey began, to any of the pieces */
-    uint64_t excess_bytes; /* by which the survey's size of the last piece may be too large */
+    struct error cut_result;
+    struct task_event done; /* the survey, or the cut */
+    uint64_t late_bytes;    /* written since the survey began, to any of the pieces */
+    uint64_t excess_bytes;  /* by which the survey's size of the last piece may be too large */
     struct counter *splits, *surveyed_bytes;
 };
 
@@ -124,12 +121,11 @@ static bool is_fresh_piece(const struct range_splitter *splitter, const struct h
            piece->seen.descriptor->epoch == splitter->epoch + 1;
 }
 
-/* After a cut, passes the survey's sizes on to the pieces, so that they are not read again. The
- * next cut is in the right one. False: something else has changed the range. */
-static bool pass_sizes_on(struct range_splitter *splitter) {
+/* After the cut at border i, passes the survey's sizes on to the pieces, so that they are not read
+ * again. The next cut is in the right one. False: something else has changed the range. */
+static bool pass_sizes_on(struct range_splitter *splitter, size_t i) {
     const struct range_survey *survey = &splitter->survey;
     const struct ranges *ranges = splitter->options.ranges;
-    size_t i = splitter->cuts - 1;
     struct slice border = buf_slice(&survey->borders[i]);
     const struct local_range *found = ranges_find_key(ranges, border);
     struct held_range *left = group_map_find(&ranges->by_id, splitter->range);
@@ -142,7 +138,7 @@ static bool pass_sizes_on(struct range_splitter *splitter) {
     splitter->late_bytes += churn.put_bytes - splitter->churn.put_bytes;
     uint64_t below = survey->bytes_before[i];
     set_piece_size(splitter, left, below - (i > 0 ? survey->bytes_before[i - 1] : 0), 0, churn);
-    if (splitter->cuts == survey->border_count)
+    if (i + 1 == survey->border_count)
         set_piece_size(splitter, right, survey->size_bytes - below, splitter->excess_bytes,
                        at_birth);
     splitter->range = right->seen.id;
@@ -152,12 +148,6 @@ static bool pass_sizes_on(struct range_splitter *splitter) {
 }
 
 /* ---- survey and cut ------------------------------------------------------------------------- */
-
-static void look_again(struct range_splitter *splitter, uint64_t pause_ns) {
-    struct env *env = splitter->options.env;
-    splitter->pause_ns = pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS;
-    env_timer_start(env, &splitter->timer, env_deadline_ns(env, splitter->pause_ns));
-}
 
 /* NULL: it has gone. */
 static struct held_range *range_at_work(const struct range_splitter *splitter) {
@@ -174,30 +164,24 @@ static void give_up(struct range_splitter *splitter, const struct error *error) 
         range->size.due_ns = env_deadline_ns(env, RETRY_AFTER_NS);
         agenda_add(range, CHORE_MEASURE);
     }
-    look_again(splitter, PAUSE_MIN_NS);
-}
-
-static void cut_next(struct range_splitter *splitter) {
-    if (splitter->cuts == splitter->survey.border_count) {
-        look_again(splitter, PAUSE_MIN_NS);
-        return;
-    }
-    struct request request = request_init(env_deadline_ns(splitter->options.env, SPLIT_LIMIT_NS));
-    struct slice border = buf_slice(&splitter->survey.borders[splitter->cuts++]);
-    range_cut_start(&splitter->cut, splitter->options.kv, border, &request);
 }
 
 static void on_cut(struct range_cut *cut, enum status status, struct slice description,
                    const struct error *error) {
     struct range_splitter *splitter = cut->arg;
     (void)description;
-    if (status != STATUS_OK) {
-        give_up(splitter, error);
-        return;
-    }
-    counter_add(splitter->splits, 1);
-    if (splitter->knows_pieces) splitter->knows_pieces = pass_sizes_on(splitter);
-    cut_next(splitter);
+    splitter->cut_result = status == STATUS_OK ? (struct error){0} : *error;
+    task_event_set(&splitter->done);
+}
+
+static enum status cut_at(struct range_splitter *splitter, struct slice border,
+                          struct error *error) {
+    struct env *env = splitter->options.env;
+    struct request request = request_init(env_deadline_ns(env, SPLIT_LIMIT_NS));
+    range_cut_start(&splitter->cut, splitter->options.kv, border, &request);
+    TRY(task_event_wait(&splitter->done, env, UINT64_MAX));
+    *error = splitter->cut_result;
+    return error->status;
 }
 
 /* Moves boundaries out of a reserved span, to its end. Drops those that then divide nothing.
@@ -222,21 +206,31 @@ static bool avoid_reserved_span(struct range_survey *survey, const struct local_
     return moved;
 }
 
-static void on_surveyed(void *arg) {
-    struct range_splitter *splitter = arg;
-    const struct range_survey *survey = &splitter->survey;
-    struct held_range *range = range_at_work(splitter);
-    if (survey->error.status != STATUS_OK) {
-        give_up(splitter, &survey->error);
-        return;
-    }
+static enum status survey_range(struct range_splitter *splitter, const struct held_range *range,
+                                struct error *error) {
+    struct range_survey *survey = &splitter->survey;
+    splitter->range = range->seen.id;
+    splitter->epoch = range->seen.descriptor->epoch;
+    splitter->churn = store_churn(range->seen.store);
+    splitter->excess_bytes = range->size.excess_bytes;
+    survey->known_bytes = known_bytes(splitter, range);
+    range_survey_start(survey, range->seen.descriptor);
+    TRY(task_event_wait(&splitter->done, survey->env, UINT64_MAX));
+    *error = survey->error;
+    TRY(error->status);
     counter_add(splitter->surveyed_bytes, survey->read_bytes);
     splitter->leisure_ns =
         env_deadline_ns(survey->env, survey->read_bytes * (NS_PER_S / LEISURE_BYTES_PER_S));
-    if (!range || range->seen.descriptor->epoch != splitter->epoch) { /* split or moved since */
-        look_again(splitter, PAUSE_MIN_NS);
-        return;
-    }
+    return STATUS_OK;
+}
+
+static enum status survey_and_cut(struct range_splitter *splitter, struct held_range *range,
+                                  struct error *error) {
+    struct range_survey *survey = &splitter->survey;
+    TRY(survey_range(splitter, range, error));
+    range = range_at_work(splitter);
+    if (!range || range->seen.descriptor->epoch != splitter->epoch)
+        return STATUS_OK; /* split or moved since */
     splitter->late_bytes = 0;
     if (survey->read_bytes == survey->size_bytes) splitter->excess_bytes = 0;
     range->size = (struct range_size){.state = SIZE_MEASURED,
@@ -244,10 +238,14 @@ static void on_surveyed(void *arg) {
                                       .excess_bytes = splitter->excess_bytes,
                                       .churn = splitter->churn,
                                       .due_ns = env_deadline_ns(survey->env, SHRUNK_AFTER_NS)};
-    splitter->knows_pieces = !avoid_reserved_span(&splitter->survey, &range->seen);
-    bool too_large = survey->size_bytes > splitter->options.range_size_bytes;
-    splitter->cuts = too_large ? 0 : survey->border_count;
-    cut_next(splitter);
+    if (survey->size_bytes <= splitter->options.range_size_bytes) return STATUS_OK;
+    bool knows_pieces = !avoid_reserved_span(survey, &range->seen);
+    for (size_t i = 0; i < survey->border_count; i++) {
+        TRY(cut_at(splitter, buf_slice(&survey->borders[i]), error));
+        counter_add(splitter->splits, 1);
+        knows_pieces = knows_pieces && pass_sizes_on(splitter, i);
+    }
+    return STATUS_OK;
 }
 
 /* Whether a survey may fall due though nothing is written to it any more. */
@@ -256,8 +254,7 @@ static bool has_survey_ahead(const struct held_range *range) {
            store_churn(range->seen.store).deletions > range->size.churn.deletions;
 }
 
-static void look(void *arg) {
-    struct range_splitter *splitter = arg;
+static struct held_range *next_due(const struct range_splitter *splitter) {
     struct ranges *ranges = splitter->options.ranges;
     uint64_t now_ns = env_now_ns(splitter->options.env);
     for (size_t n = ranges->agendas[CHORE_MEASURE].count; n > 0; n--) {
@@ -267,16 +264,22 @@ static void look(void *arg) {
         defer_if_large(splitter, range);
         bool is_due = needs_survey(splitter, range, now_ns);
         if (is_due || has_survey_ahead(range)) agenda_add(range, CHORE_MEASURE);
-        if (!is_due) continue;
-        splitter->range = range->seen.id;
-        splitter->epoch = range->seen.descriptor->epoch;
-        splitter->churn = store_churn(range->seen.store);
-        splitter->excess_bytes = range->size.excess_bytes;
-        splitter->survey.known_bytes = known_bytes(splitter, range);
-        range_survey_start(&splitter->survey, range->seen.descriptor);
-        return;
+        if (is_due) return range;
     }
-    look_again(splitter, 2 * splitter->pause_ns);
+    return NULL;
+}
+
+static void split_large_ranges(void *arg) {
+    struct range_splitter *splitter = arg;
+    for (uint64_t pause_ns = PAUSE_MAX_NS; task_sleep(splitter->options.env, pause_ns);) {
+        struct held_range *range = next_due(splitter);
+        struct error error;
+        if (range && survey_and_cut(splitter, range, &error) != STATUS_OK &&
+            !co_cancelled(co_self()))
+            give_up(splitter, &error);
+        pause_ns = range ? PAUSE_MIN_NS : 2 * pause_ns;
+        if (pause_ns > PAUSE_MAX_NS) pause_ns = PAUSE_MAX_NS;
+    }
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */
@@ -289,8 +292,13 @@ static void want_oversized(const struct range_splitter_options *options) {
     }
 }
 
-struct range_splitter *range_splitter_new(const struct range_splitter_options *options) {
-    struct range_splitter *splitter = MEM_NEW(struct range_splitter);
+static void deinit(void *splitter) {
+    range_survey_deinit(&((struct range_splitter *)splitter)->survey);
+}
+
+void range_splitter_start(const struct range_splitter_options *options) {
+    struct tasks *tasks = options->ranges->options.tasks;
+    struct range_splitter *splitter = TASKS_NEW(tasks, struct range_splitter, deinit);
     splitter->options = *options;
     if (options->range_size_bytes == 0) splitter->options.range_size_bytes = RANGE_SIZE_DEFAULT;
     splitter->survey =
@@ -298,8 +306,8 @@ struct range_splitter *range_splitter_new(const struct range_splitter_options *o
                               .engine = options->ranges->options.engine,
                               .layout = options->ranges->options.layout,
                               .piece_bytes = (splitter->options.range_size_bytes + 1) / 2,
-                              .done = on_surveyed,
-                              .arg = splitter};
+                              .done = task_event_set,
+                              .arg = &splitter->done};
     splitter->cut = (struct range_cut){.done = on_cut, .arg = splitter};
     splitter->splits = metrics_counter(options->metrics, "cairn_range_splits_total",
                                        "Ranges split here because of their size.");
@@ -307,14 +315,5 @@ struct range_splitter *range_splitter_new(const struct range_splitter_options *o
         metrics_counter(options->metrics, "cairn_range_surveyed_bytes_total",
                         "Bytes read here to measure ranges and to find split keys.");
     want_oversized(&splitter->options);
-    env_timer_init(&splitter->timer, look, splitter);
-    look_again(splitter, PAUSE_MAX_NS);
-    return splitter;
-}
-
-void range_splitter_free(struct range_splitter *splitter) {
-    if (!splitter) return;
-    env_timer_stop(&splitter->timer);
-    range_survey_deinit(&splitter->survey);
-    mem_free(splitter);
+    task_start(tasks, split_large_ranges, splitter, NULL);
 }

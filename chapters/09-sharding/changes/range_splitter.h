@@ -12,7 +12,7 @@
  * once, large ones with pauses, so that a start does not set off the reading of the whole disk.
  * After deletions a range is measured again, once a minute at most. One that is idle is not.
  *
- * On the loop; nothing suspends. */
+ * One task; no function here suspends. */
 #ifndef CAIRN_RANGE_SPLITTER_H
 #define CAIRN_RANGE_SPLITTER_H
 
@@ -22,8 +22,6 @@
 
 enum { RANGE_SIZE_DEFAULT = 64 * 1024 * 1024 };
 
-struct range_splitter;
-
 struct range_splitter_options {
     struct env *env;
     struct metrics *metrics;
@@ -32,10 +30,8 @@ struct range_splitter_options {
     uint64_t range_size_bytes; /* above it a range is split; 0: RANGE_SIZE_DEFAULT */
 };
 
-struct range_splitter *range_splitter_new(const struct range_splitter_options *options);
-/* After the kv, which answers what is under way, and before the ranges; no work of it may be on a
- * lane. NULL is fine. */
-void range_splitter_free(struct range_splitter *splitter);
+/* The options are copied. Runs on ranges_options.tasks. */
+void range_splitter_start(const struct range_splitter_options *options);
 
 /* What the range had when it was measured, and all that was written since: so it may be smaller by
  * now, but not larger. */

@@ -40,11 +40,10 @@ struct cluster_node {
     struct ticket_clock *timestamps;
     /* Set by cluster_node_start: */
     struct range_contents contents;
+    struct tasks *tasks; /* all background work */
     struct ranges *ranges;
     struct kv *router;
     struct range_service service;
-    struct range_publisher *publisher;
-    struct range_merger *merger;
 };
 
 /* For an assembly's `start`. A new cluster has one range. Fails as ranges_open does. */

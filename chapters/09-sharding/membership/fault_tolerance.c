@@ -4,9 +4,8 @@
 /* A node that is too new to have been asked has no faults but those that its leader reports. */
 static const struct census_node *find_node(const struct census *census, uint64_t node_id) {
     static const struct census_node unasked;
-    for (size_t i = 0; i < census->node_count; i++)
-        if (census->nodes[i].id == node_id) return &census->nodes[i];
-    return &unasked;
+    const struct census_node *node = census_find_node(census, node_id);
+    return node ? node : &unasked;
 }
 
 static bool misses(const struct census_node *node, const struct census_node *other) {

@@ -12,13 +12,14 @@
  *     answer at the address that it gives. This catches a wrong address, but proves no right to
  *     join.
  *
- * On the loop; nothing suspends. */
+ * On the loop; each request to join is served by a task. */
 #ifndef CAIRN_NODE_JOIN_H
 #define CAIRN_NODE_JOIN_H
 
 #include "cluster.h"
 #include "kv.h"
 #include "places.h"
+#include "task.h"
 
 /* NodeRow -> NodeState. Number of the method of the node's RPC server; never reused.
  * 0x0922 is retired. */
@@ -44,7 +45,7 @@ void node_join_free(struct node_join *join); /* NULL is fine */
 
 /* ---- the node that is asked ----------------------------------------------------------------- */
 
-/* Embedded in its owner; outlives the kv and the server. */
+/* Embedded in its owner. */
 struct node_join_service {
     struct rpc_context *rpc;
     struct kv *kv;
@@ -52,8 +53,7 @@ struct node_join_service {
     struct places calling_back; /* the service's; zero at first */
 };
 
-void node_join_service_register(struct node_join_service *service, struct rpc_server *server);
-/* Turns away those whom it is calling back. Before the kv and the server end, in the same step. */
-void node_join_service_stop(struct node_join_service *service);
+void node_join_service_register(struct node_join_service *service, struct rpc_server *server,
+                                struct tasks *tasks);
 
 #endif

@@ -17,7 +17,7 @@
  *  5. No node is let in that does not support the active feature level, which arrives with the
  *     copy of the registry and is recorded in the log.
  *
- * On the loop; nothing suspends. */
+ * On the loop, and no function here suspends. The callbacks run on the task that fetches. */
 #ifndef CAIRN_NODE_ROSTER_H
 #define CAIRN_NODE_ROSTER_H
 
@@ -25,6 +25,7 @@
 #include "kv.h"
 #include "node_registry.h"
 #include "peers.h"
+#include "task.h"
 
 struct node_roster;
 
@@ -34,6 +35,7 @@ struct node_roster_options {
     struct peers *peers;
     struct gossip *gossip; /* is told whom to expect, and whom to forget */
     struct kv *kv;
+    struct tasks *tasks;
     struct slice watched_end; /* for node_roster_progress; may be empty */
     /* Once for each removed node, in a later step; also for those of before this start. */
     void (*on_removed)(void *arg, uint64_t node_id);
@@ -46,7 +48,7 @@ struct node_roster_options {
 };
 
 struct node_roster *node_roster_new(const struct node_roster_options *options);
-/* After the kv, which answers what is under way, and before the gossip. NULL is fine. */
+/* Stops listening to gossip. NULL is fine. */
 void node_roster_free(struct node_roster *roster);
 
 /* The copy of the registry, ascending by id: some seconds old, and empty at first. Valid until the

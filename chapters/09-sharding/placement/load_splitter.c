@@ -5,8 +5,8 @@
 
 #include "latch.h"
 #include "load_finder.h"
-#include "mem.h"
 #include "range_cut.h"
+#include "ranges_internal.h"
 
 #define LOOK_INTERVAL_NS NS_PER_S
 #define WATCH_NS (10 * NS_PER_S)
@@ -23,7 +23,6 @@ enum load_splitter_state {
 struct load_splitter {
     struct placer_options options;
     enum load_splitter_state state;
-    struct env_timer look;
     struct prng prng;
     size_t next; /* the index at which the next search for a busy range begins */
 
@@ -198,31 +197,24 @@ static void keep_watch(struct load_splitter *splitter) {
 
 static void look(void *arg) {
     struct load_splitter *splitter = arg;
-    struct env *env = splitter->options.env;
     if (splitter->state == LOAD_SPLITTER_WATCHES) keep_watch(splitter);
     if (splitter->state == LOAD_SPLITTER_WAITS) watch_next_busy_range(splitter);
-    env_timer_start(env, &splitter->look, env_next_period_ns(env, LOOK_INTERVAL_NS));
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */
 
-struct load_splitter *load_splitter_new(const struct placer_options *options) {
-    if (options->range_load_per_s == 0 || options->leaders_stay) return NULL;
-    struct load_splitter *splitter = MEM_NEW(struct load_splitter);
+static void deinit(void *splitter) {
+    load_finder_clear(&((struct load_splitter *)splitter)->finder);
+}
+
+void load_splitter_start(const struct placer_options *options) {
+    if (options->range_load_per_s == 0 || options->leaders_stay) return;
+    struct tasks *tasks = options->local->ranges->options.tasks;
+    struct load_splitter *splitter = TASKS_NEW(tasks, struct load_splitter, deinit);
     splitter->options = *options;
     splitter->cut = (struct range_cut){.done = on_cut, .arg = splitter};
     splitter->splits = metrics_counter(options->metrics, "cairn_range_load_splits_total",
                                        "Ranges split here because of their load.");
     env_random(options->env, "load splitter", &splitter->prng);
-    env_timer_init(&splitter->look, look, splitter);
-    env_timer_start(options->env, &splitter->look, env_deadline_ns(options->env, LOOK_INTERVAL_NS));
-    return splitter;
-}
-
-void load_splitter_free(struct load_splitter *splitter) {
-    if (!splitter) return;
-    if (splitter->state == LOAD_SPLITTER_WATCHES) end_watch(splitter);
-    env_timer_stop(&splitter->look);
-    load_finder_clear(&splitter->finder);
-    mem_free(splitter);
+    task_every(tasks, LOOK_INTERVAL_NS, look, splitter);
 }

@@ -17,11 +17,7 @@
 
 #include "placer.h"
 
-struct load_splitter;
-
-/* The options are copied. NULL if they rule out every such split. */
-struct load_splitter *load_splitter_new(const struct placer_options *options);
-/* After the kv, which answers what is under way, and before the ranges. NULL is fine. */
-void load_splitter_free(struct load_splitter *splitter);
+/* The options are copied. Runs on ranges_options.tasks, unless they rule out every such split. */
+void load_splitter_start(const struct placer_options *options);
 
 #endif

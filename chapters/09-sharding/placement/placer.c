@@ -152,18 +152,6 @@ struct range_census *placer_take_census(const struct placer_options *options,
 
 /* ---- what the allocator is told ------------------------------------------------------------- */
 
-static bool has_answered(const struct census *census, uint64_t node_id) {
-    for (size_t i = 0; i < census->node_count; i++)
-        if (census->nodes[i].id == node_id) return census->nodes[i].status == STATUS_OK;
-    return false;
-}
-
-static enum storage_state storage_of(const struct census *census, uint64_t node_id) {
-    for (size_t i = 0; i < census->node_count; i++)
-        if (census->nodes[i].id == node_id) return census->nodes[i].storage;
-    return STORAGE_OK;
-}
-
 /* One end's report is enough, since the other may be out of this node's reach. */
 static bool has_broken_link(const struct census *census, uint64_t node_id) {
     for (size_t i = 0; i < census->node_count; i++)
@@ -182,9 +170,10 @@ static void tell_of_nodes(struct placer *placer, const struct census *census) {
         if (rows[i].gateway) continue;
         nodes[i].has_broken_link = has_broken_link(census, nodes[i].id);
         /* Gossip takes seconds to notice. */
-        if (nodes[i].alive && !has_answered(census, nodes[i].id))
+        if (nodes[i].alive && !census_has_answer(census, nodes[i].id))
             nodes[i].alive = placer->saw_all = false;
-        enum storage_state storage = storage_of(census, nodes[i].id);
+        const struct census_node *asked = census_find_node(census, nodes[i].id);
+        enum storage_state storage = asked ? asked->storage : STORAGE_OK;
         if (nodes[i].standing != NODE_ACTIVE || storage == STORAGE_OK) continue;
         /* It would decline every leadership, and each attempt stalls the range's writes. */
         nodes[i].standing = NODE_DRAINING;

@@ -39,6 +39,17 @@ struct range_census {
     struct env_timer end;
 };
 
+const struct census_node *census_find_node(const struct census *census, uint64_t node_id) {
+    for (size_t i = 0; i < census->node_count; i++)
+        if (census->nodes[i].id == node_id) return &census->nodes[i];
+    return NULL;
+}
+
+bool census_has_answer(const struct census *census, uint64_t node_id) {
+    const struct census_node *node = census_find_node(census, node_id);
+    return node != NULL && node->status == STATUS_OK;
+}
+
 /* ---- merging -------------------------------------------------------------------------------- */
 
 /* Invariant 1. */

@@ -67,6 +67,10 @@ struct census {
     size_t node_count;
 };
 
+/* NULL: that node was not asked. */
+const struct census_node *census_find_node(const struct census *census, uint64_t node_id);
+bool census_has_answer(const struct census *census, uint64_t node_id);
+
 struct range_census;
 
 struct range_census_options {

@@ -27,6 +27,7 @@
 struct clock_group;
 struct ranges;
 struct local_range;
+struct tasks;
 
 /* Ids of Raft groups. Those between are for groups that hold no range, such as the clock's. */
 enum { RANGE_ID_FIRST = 1, RANGE_ID_CLOCK = 2, RANGE_ID_NEXT = 16 };
@@ -78,6 +79,8 @@ struct ranges_options {
     void *watcher; /* the argument of both */
     /* Is told what the replica_set says about RANGE_ID_CLOCK. NULL: that group never moves. */
     struct clock_group *clock;
+    /* The node's group (task.h), for what splits, merges and publishes. NULL: there is none. */
+    struct tasks *tasks;
 };
 
 /* Opens a replica of every range that the log store knows. CORRUPT, IO: as replica_open, or a
@@ -85,8 +88,8 @@ struct ranges_options {
  * ranges. On an error, too, *out is to be closed and freed. */
 enum status ranges_open(const struct ranges_options *options, struct ranges **out,
                         struct error *error) MUST_CHECK;
-/* The second step of a store's end (store.h), for all. The callers end after it, and the
- * replica_set; then comes ranges_free. NULL is fine for both. */
+/* The second step of a store's end (store.h), for all. The tasks and the callers end after
+ * it, and the replica_set; then comes ranges_free. NULL is fine for both. */
 void ranges_close(struct ranges *ranges);
 void ranges_free(struct ranges *ranges);
 

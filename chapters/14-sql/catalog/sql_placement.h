@@ -30,7 +30,7 @@ enum status sql_placement_forget_spread(struct txn *txn, struct sql_table *table
 enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) MUST_CHECK;
 
-/* For span_rule_source; the server has coroutines. When it is freed, the call ends: CANCELLED. */
+/* For span_rule_source; the server has tasks. When those stop, the call ends: CANCELLED. */
 void sql_placement_read(struct sql_server *server, struct span_rules_call *call);
 void sql_placement_stop(struct sql_server *server);
 

@@ -13,8 +13,8 @@
 
 enum { METHOD_SESSION_LIST = 0x0E10, METHOD_SESSION_SIGNAL = 0x0E11 }; /* never reused */
 
-/* Registers both methods with `rpc`. `peers` must outlive the sessions. Free `rpc` and `server`
- * together, without returning to the event loop in between. */
+/* Registers both methods with `rpc`. The service belongs to sql_server_options.tasks. `peers` must
+ * outlive the sessions. */
 void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struct peers *peers);
 
 /* Lists the answers of all nodes in `arena`, for a monitor that has no session; suspends. It uses

@@ -147,8 +147,19 @@ static enum status publish_evaluate(struct evaluation *evaluation, struct error 
 
 /* ---- life ----------------------------------------------------------------------------------- */
 
-struct closer *closer_new(struct env *env, struct metrics *metrics) {
-    struct closer *closer = MEM_NEW(struct closer);
+static void deinit(void *arg) {
+    struct closer *closer = arg;
+    struct closing_range *range = closer->by_id;
+    HASH_CLEAR(hh, closer->by_id);
+    for (struct closing_range *next; range != NULL; range = next) {
+        next = range->hh.next;
+        env_timer_stop(&range->timer);
+        mem_free(range);
+    }
+}
+
+struct closer *closer_new(struct env *env, struct tasks *tasks, struct metrics *metrics) {
+    struct closer *closer = TASKS_NEW(tasks, struct closer, deinit);
     *closer = (struct closer){
         .env = env,
         .commands = {{CLOSE_DEMAND, COMMAND_READ, "close_demand", closer, require_node,
@@ -167,15 +178,3 @@ void closer_register(struct closer *closer, struct store *store) {
 }
 
 void closer_attach(struct closer *closer, struct ranges *ranges) { closer->ranges = ranges; }
-
-void closer_free(struct closer *closer) {
-    if (closer == NULL) return;
-    struct closing_range *range = closer->by_id;
-    HASH_CLEAR(hh, closer->by_id);
-    for (struct closing_range *next; range != NULL; range = next) {
-        next = range->hh.next;
-        env_timer_stop(&range->timer);
-        mem_free(range);
-    }
-    mem_free(closer);
-}

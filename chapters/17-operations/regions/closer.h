@@ -13,15 +13,15 @@
 
 #include "command_ids.h"
 #include "ranges.h"
+#include "task.h"
 
 struct closer;
 
-struct closer *closer_new(struct env *env, struct metrics *metrics);
+/* The result belongs to `tasks`. */
+struct closer *closer_new(struct env *env, struct tasks *tasks, struct metrics *metrics);
 /* Registers the three commands. Call it for each new store. */
 void closer_register(struct closer *closer, struct store *store);
 /* Gives the closer the node's ranges. Call it once, before any command is executed. */
 void closer_attach(struct closer *closer, struct ranges *ranges);
-/* Call it after ranges_free, in the same step of the event loop. Accepts NULL. */
-void closer_free(struct closer *closer);
 
 #endif

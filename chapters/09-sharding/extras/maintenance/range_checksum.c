@@ -4,6 +4,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "ranges_internal.h"
+#include "rpc_service.h"
 
 #define PAUSE_LIMIT_NS (2 * NS_PER_S)
 #define CATCH_UP_LIMIT_NS (10 * NS_PER_S)
@@ -11,7 +12,7 @@
 #define QUIESCE_WAIT_MAX_NS (500 * NS_PER_MS)
 #define POLL_INTERVAL_NS NS_PER_MS
 
-/*   DONE, PAUSED, CATCHING_UP   on_pause      PAUSED
+/*   DONE, PAUSED, CATCHING_UP   pause_range   PAUSED
  *   PAUSED                      quiesce       QUIESCING     (the leader)
  *   PAUSED                      catch_up      CATCHING_UP   (a follower)
  *   QUIESCING, CATCHING_UP      start_scan    SCANNING
@@ -223,87 +224,63 @@ static void on_timer(void *arg) {
 
 /* ---- requests ------------------------------------------------------------------------------- */
 
-static void refuse(struct rpc_call *call, enum status status, const char *reason) {
-    struct error error;
-    error_set(&error, status, "%s", reason);
-    rpc_reply_error(call, &error);
+static enum status refuse_missing(struct error *error) {
+    return error_set(error, STATUS_NOT_FOUND, "the node has no replica of the range");
 }
 
-/* Returns the range that the request names, or refuses the call and returns NULL. */
-static const struct local_range *parse_request(const struct checksum_service *service,
-                                               struct rpc_call *call, struct slice payload,
-                                               Cairn__ChecksumRequest *out) {
-    enum { REQUEST_MEMORY_BYTES = 64 * 1024 };
-    struct arena arena;
-    arena_init(&arena, REQUEST_MEMORY_BYTES);
-    const Cairn__ChecksumRequest *request =
-        (Cairn__ChecksumRequest *)rpc_unpack(&cairn__checksum_request__descriptor, payload, &arena);
-    const struct local_range *range = request ? ranges_find(service->ranges, request->range) : NULL;
-    if (range)
-        *out = *request;
-    else if (request)
-        refuse(call, STATUS_NOT_FOUND, "the node has no replica of the range");
-    else
-        refuse(call, STATUS_INVALID, "malformed checksum request");
-    arena_deinit(&arena);
-    return range;
+static enum status refuse_busy(struct error *error) {
+    return error_set(error, STATUS_BUSY, "the node is computing another checksum");
 }
 
-static void on_pause(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status pause_range(void *arg, struct rpc_job *job, struct error *error) {
     struct checksum_service *service = arg;
-    Cairn__ChecksumRequest request;
-    const struct local_range *range = parse_request(service, call, payload, &request);
-    if (!range) return;
+    const Cairn__ChecksumRequest *request = job->message;
+    const struct local_range *range = ranges_find(service->ranges, request->range);
+    if (!range) return refuse_missing(error);
     bool waits = service->state == CHECKSUM_PAUSED || service->state == CHECKSUM_CATCHING_UP;
-    if (service->state != CHECKSUM_DONE && !(waits && request.client == service->client)) {
-        refuse(call, STATUS_BUSY, "the node is computing another checksum");
-        return;
-    }
+    if (service->state != CHECKSUM_DONE && !(waits && request->client == service->client))
+        return refuse_busy(error);
     resume_applying(service);
     service->state = CHECKSUM_PAUSED;
-    service->client = request.client;
-    service->range = request.range;
-    service->epoch = request.epoch;
+    service->client = request->client;
+    service->range = request->range;
+    service->epoch = request->epoch;
     service->index = 0;
     /* From what is committed, so that a series of pauses cannot hold the replica back for good. */
     replica_limit_apply(range->replica, replica_raft_status(range->replica).commit);
     env_timer_start(service->env, &service->timer, env_deadline_ns(service->env, PAUSE_LIMIT_NS));
-    reply(service, call);
+    reply(service, rpc_job_take_call(job));
+    return STATUS_OK;
 }
 
-static void on_checksum(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status compute_checksum(void *arg, struct rpc_job *job, struct error *error) {
     struct checksum_service *service = arg;
-    Cairn__ChecksumRequest request;
-    const struct local_range *range = parse_request(service, call, payload, &request);
-    if (!range) return;
-    if (request.client != service->client || request.range != service->range) {
-        refuse(call, STATUS_BUSY, "the node is computing another checksum");
-    } else if (service->state == CHECKSUM_PAUSED && request.index == 0) {
-        quiesce(service, range, request.retries, call);
+    const Cairn__ChecksumRequest *request = job->message;
+    const struct local_range *range = ranges_find(service->ranges, request->range);
+    if (!range) return refuse_missing(error);
+    if (request->client != service->client || request->range != service->range)
+        return refuse_busy(error);
+    if (service->state == CHECKSUM_PAUSED && request->index == 0) {
+        quiesce(service, range, request->retries, rpc_job_take_call(job));
     } else {
-        if (service->state == CHECKSUM_PAUSED) catch_up(service, range, request.index);
-        reply(service, call);
+        if (service->state == CHECKSUM_PAUSED) catch_up(service, range, request->index);
+        reply(service, rpc_job_take_call(job));
     }
+    return STATUS_OK;
 }
 
-struct checksum_service *checksum_service_new(struct ranges *ranges, struct rpc_server *server) {
-    struct checksum_service *service = MEM_NEW(struct checksum_service);
+static void deinit(void *service) { env_timer_stop(&((struct checksum_service *)service)->timer); }
+
+void checksum_serve(struct ranges *ranges, struct rpc_server *server) {
+    static const struct rpc_procedure table[] = {{METHOD_CHECKSUM_PAUSE, "checksum pause",
+                                                  pause_range,
+                                                  .takes = &cairn__checksum_request__descriptor},
+                                                 {METHOD_CHECKSUM, "checksum", compute_checksum,
+                                                  .takes = &cairn__checksum_request__descriptor}};
+    struct tasks *tasks = ranges->options.tasks;
+    struct checksum_service *service = TASKS_NEW(tasks, struct checksum_service, deinit);
     service->ranges = ranges;
     service->env = ranges->options.env;
     env_timer_init(&service->timer, on_timer, service);
-    const struct rpc_method methods[] = {
-        {.id = METHOD_CHECKSUM_PAUSE,
-         .name = "checksum pause",
-         .on_call = on_pause,
-         .arg = service},
-        {.id = METHOD_CHECKSUM, .name = "checksum", .on_call = on_checksum, .arg = service}};
-    for (size_t i = 0; i < ARRAY_LEN(methods); i++)
-        rpc_server_register(server, &methods[i]);
-    return service;
-}
-
-void checksum_service_free(struct checksum_service *service) {
-    if (!service) return;
-    env_timer_stop(&service->timer);
-    mem_free(service);
+    rpc_serve(server, tasks, &(struct rpc_service){table, ARRAY_LEN(table), .arg = service});
 }

@@ -30,11 +30,7 @@
 /* RPC method numbers; never reused. */
 enum { METHOD_CHECKSUM_PAUSE = 0x0950, METHOD_CHECKSUM = 0x0951 };
 
-struct checksum_service;
-
-struct checksum_service *checksum_service_new(struct ranges *ranges, struct rpc_server *server);
-/* Call it after ranges_free and before closing the engine, when no work is left on the lanes.
- * Accepts NULL. */
-void checksum_service_free(struct checksum_service *service);
+/* The service belongs to ranges_options.tasks. */
+void checksum_serve(struct ranges *ranges, struct rpc_server *server);
 
 #endif

@@ -27,7 +27,7 @@ struct partial_partition;
 /* Embedded in its owner, as long as the server. */
 struct range_service {
     struct ranges *ranges;
-    struct kv *kv;                     /* ends before the server */
+    struct kv *kv;
     const struct cluster_clock *clock; /* for its load; may be NULL */
     /* Sentences for an operator about this node, in `arena`; returns their number. May be NULL. */
     size_t (*warnings)(void *arg, struct arena *arena, char ***out);
@@ -36,8 +36,6 @@ struct range_service {
     bool not_ready;                        /* kept current by the owner, for the reports */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
-/* Answers an rpc_call whose reply is nothing or an error. Fits as `done` of a move or a merge. */
-void range_service_reply(void *call, enum status status, const struct error *error);
 /* METHOD_RANGE_TRANSFER, for a caller on this node. */
 enum status range_service_transfer(const struct range_service *service,
                                    const Cairn__RangeTransfer *message,

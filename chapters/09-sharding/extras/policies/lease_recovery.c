@@ -28,7 +28,6 @@ struct lease_recovery {
     const struct node_roster *roster;
     struct lost_lease *lost; /* by group */
     size_t next_range;
-    struct env_timer timer;
 };
 
 static void schedule_attempt(struct env *env, struct lost_lease *lost,
@@ -93,11 +92,10 @@ static void transfer_due_groups(struct lease_recovery *recovery) {
                  "transferring leaderships to restore lease reads groups=%zu", transfers);
 }
 
-static void on_timer(void *arg) {
+static void check_groups(void *arg) {
     struct lease_recovery *recovery = arg;
     const struct ranges *ranges = recovery->ranges;
     size_t count = ranges_count(ranges);
-    env_timer_start(recovery->env, &recovery->timer, env_next_period_ns(recovery->env, NS_PER_S));
     if (!replica_set_can_lead(ranges->options.replicas)) return; /* see replica_set_give_way */
     check_group(recovery, RANGE_ID_CLOCK);
     for (size_t i = 0; i < count && i < RANGES_CHECKED_PER_S; i++)
@@ -105,19 +103,15 @@ static void on_timer(void *arg) {
     transfer_due_groups(recovery);
 }
 
-struct lease_recovery *lease_recovery_new(struct env *env, const struct ranges *ranges,
-                                          const struct node_roster *roster) {
-    struct lease_recovery *recovery = MEM_NEW(struct lease_recovery);
-    *recovery = (struct lease_recovery){.env = env, .ranges = ranges, .roster = roster};
-    env_timer_init(&recovery->timer, on_timer, recovery);
-    env_timer_start(env, &recovery->timer, env_next_period_ns(env, NS_PER_S));
-    return recovery;
-}
-
-void lease_recovery_free(struct lease_recovery *recovery) {
-    if (recovery == NULL) return;
+static void deinit(void *arg) {
+    struct lease_recovery *recovery = arg;
     while (recovery->lost != NULL)
         forget(recovery, recovery->lost);
-    env_timer_stop(&recovery->timer);
-    mem_free(recovery);
+}
+
+void lease_recovery_start(const struct ranges *ranges, const struct node_roster *roster) {
+    const struct ranges_options *options = &ranges->options;
+    struct lease_recovery *recovery = TASKS_NEW(options->tasks, struct lease_recovery, deinit);
+    *recovery = (struct lease_recovery){.env = options->env, .ranges = ranges, .roster = roster};
+    task_every(options->tasks, NS_PER_S, check_groups, recovery);
 }

@@ -16,11 +16,7 @@
 #include "node_roster.h"
 #include "ranges.h"
 
-struct lease_recovery;
-
-/* Starts the policy. The three arguments are borrowed until it is freed. */
-struct lease_recovery *lease_recovery_new(struct env *env, const struct ranges *ranges,
-                                          const struct node_roster *roster);
-void lease_recovery_free(struct lease_recovery *recovery); /* NULL is fine */
+/* Runs on ranges_options.tasks. Both arguments are borrowed until those stop. */
+void lease_recovery_start(const struct ranges *ranges, const struct node_roster *roster);
 
 #endif
