@@ -139,11 +139,7 @@ static void analyze_due(struct worker *worker) {
     }
 }
 
-static void run_large(void *arg) {
-    struct worker *worker = arg;
-    analyze_due(worker);
-    worker->co = NULL;
-}
+static void run_large(void *worker) { analyze_due(worker); }
 
 /* Changes whenever there may be new statistics. */
 static uint64_t progress(const struct sql_analyzer *analyzer) {
@@ -170,10 +166,9 @@ static void analyzer_run(void *arg) {
     struct worker *large = &analyzer->large;
     uint64_t poll_ns = options->analyze_after_ns / LOOKS_PER_WAIT;
     if (poll_ns > POLL_MAX_NS) poll_ns = POLL_MAX_NS;
-    while (co_sleep(options->env, poll_ns) == STATUS_OK) {
-        if (large->co == NULL && find_due(large) != NULL &&
-            co_spawn(options->coroutines, run_large, large, &large->co) != STATUS_OK)
-            large->co = NULL; /* the next look tries again */
+    while (task_sleep(options->env, poll_ns)) {
+        if (large->co == NULL && find_due(large) != NULL)
+            task_start(options->tasks, run_large, large, &large->co);
         analyze_due(&analyzer->small);
         if (co_cancelled(analyzer->small.co)) return;
         sql_changes_save(analyzer->server);
@@ -182,7 +177,7 @@ static void analyzer_run(void *arg) {
 }
 
 void sql_analyzer_start(struct sql_server *server) {
-    if (!server->options.coroutines || server->options.analyze_after_ns == 0) return;
+    if (!server->options.tasks || server->options.analyze_after_ns == 0) return;
     struct sql_analyzer *analyzer = MEM_NEW(struct sql_analyzer);
     analyzer->server = server;
     analyzer->small.analyzer = analyzer->large.analyzer = analyzer;
@@ -190,11 +185,7 @@ void sql_analyzer_start(struct sql_server *server) {
     analyzer->analyzed =
         metrics_counter(server->options.metrics, "cairn_sql_analyzed_tables_total",
                         "Tables that this node analyzed because they had changed.");
-    if (co_spawn(server->options.coroutines, analyzer_run, analyzer, &analyzer->small.co) !=
-        STATUS_OK) {
-        mem_free(analyzer);
-        return;
-    }
+    task_start(server->options.tasks, analyzer_run, analyzer, &analyzer->small.co);
     server->analyzer = analyzer;
     server->changes = &analyzer->changes;
     sql_changes_load(server);
@@ -202,8 +193,6 @@ void sql_analyzer_start(struct sql_server *server) {
 
 void sql_analyzer_stop(struct sql_server *server) {
     if (!server->analyzer) return;
-    co_finish(server->analyzer->small.co);
-    if (server->analyzer->large.co != NULL) co_finish(server->analyzer->large.co);
     sql_changes_save(server);
     mem_free(server->analyzer->changes.tables);
     mem_free(server->analyzer);

@@ -14,11 +14,8 @@
 enum { METHOD_INDEX_LIST = 0x0E01, METHOD_INDEX_CHECK = 0x0E02 }; /* never reused */
 
 struct sql_server;
-struct sql_check_service;
 
-struct sql_check_service *sql_check_service_new(struct sql_server *sql, struct rpc_server *server);
-/* Cancels the call under way and frees the service, which may be NULL. Call it before
- * sql_server_free, and do not return to the event loop between this call and rpc_server_free. */
-void sql_check_service_free(struct sql_check_service *service);
+/* Calls run on sql_server_options.tasks. */
+void sql_check_serve(struct sql_server *sql, struct rpc_server *server);
 
 #endif

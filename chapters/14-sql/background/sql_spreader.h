@@ -23,7 +23,5 @@
 /* Reports that most commands of a busy range go to `key` or to later keys; `nodes` is the size of
  * the cluster. Starts a background attempt to shard the table, unless one is running. */
 void sql_spreader_note_hot_key(struct sql_server *server, struct slice key, size_t nodes);
-/* Ends a running attempt and frees the spreader. Do not call it on a coroutine. */
-void sql_spreader_stop(struct sql_server *server);
 
 #endif

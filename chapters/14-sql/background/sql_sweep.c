@@ -9,7 +9,6 @@
  * Reading the catalog wakes its Raft group. So a node that has found nothing looks again only
  * after its replica of the catalog has changed. */
 #include "sql_sweep.h"
-#include "co.h"
 #include "mem.h"
 #include "sql_context.h"
 #include "sql_database.h"
@@ -23,9 +22,7 @@
 
 struct sql_sweep {
     struct sql_server *server;
-    struct co *co;
-    struct env_timer timer;
-    bool wanted;
+    struct task_event wanted;
     uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
     struct sql_reclaim reclaim;
     struct sql_ended_schema *ended; /* since the last clean-up began */
@@ -39,25 +36,14 @@ static uint64_t catalog_progress(const struct sql_sweep *sweep) {
     return options->catalog_progress(options->catalog_progress_arg);
 }
 
-static void on_timer(void *arg) {
-    struct sql_sweep *sweep = arg;
-    struct env *env = sweep->server->options.env;
-    if (sweep->clean_at != 0 && sweep->clean_at == catalog_progress(sweep)) {
-        env_timer_start(env, &sweep->timer, env_deadline_ns(env, REST_NS));
-        return;
-    }
-    sweep->wanted = true;
-    co_wake(sweep->co);
-}
-
 /* False: the server goes away. */
 static bool rest(struct sql_sweep *sweep, uint64_t rest_ns) {
     struct env *env = sweep->server->options.env;
-    env_timer_start(env, &sweep->timer, env_deadline_ns(env, rest_ns));
-    while (!sweep->wanted) {
-        if (co_await() != STATUS_OK) return false;
+    for (;; rest_ns = REST_NS) {
+        enum status status = task_event_wait(&sweep->wanted, env, env_deadline_ns(env, rest_ns));
+        if (status != STATUS_DEADLINE) return status == STATUS_OK;
+        if (sweep->clean_at == 0 || sweep->clean_at != catalog_progress(sweep)) return true;
     }
-    return !co_cancelled(sweep->co);
 }
 
 /* Of the sessions of other nodes we know only that a removed node has none. A session that ends
@@ -98,49 +84,37 @@ static void run(void *arg) {
     enum status adopted = STATUS_NOT_FOUND, swept;
     while (rest(sweep, adopted == STATUS_BUSY ? WATCH_NS : REST_NS)) {
         uint64_t progress = catalog_progress(sweep);
-        sweep->wanted = false;
         if (sweep->server->leftovers || sweep->ended) drop_leftovers(sweep);
         struct sql_error ignored;
         bool purged = sql_database_purge(sweep->server, &ignored) == STATUS_OK;
         do { /* in turns, so that no job waits for a large table to be swept */
             swept = sql_reclaim_step(&sweep->reclaim);
-            if (co_cancelled(sweep->co)) return;
+            if (co_cancelled(co_self())) return;
             adopted = sql_job_adopt(sweep->server);
-        } while (!co_cancelled(sweep->co) && (swept == STATUS_OK || adopted == STATUS_OK));
+        } while (!co_cancelled(co_self()) && (swept == STATUS_OK || adopted == STATUS_OK));
         bool clean = purged && swept == STATUS_NOT_FOUND && adopted == STATUS_NOT_FOUND;
         sweep->clean_at = clean && !sweep->server->leftovers ? progress : 0;
     }
 }
 
-void sql_sweep_start(struct sql_server *server) {
-    if (server->options.coroutines == NULL) return;
-    struct sql_sweep *sweep = MEM_NEW(struct sql_sweep);
-    sweep->server = server;
-    sql_reclaim_init(&sweep->reclaim, &server->options);
-    env_timer_init(&sweep->timer, on_timer, sweep);
-    if (co_spawn(server->options.coroutines, run, sweep, &sweep->co) != STATUS_OK) {
-        mem_free(sweep); /* as many coroutines as there may be: other nodes sweep */
-        return;
-    }
-    server->sweep = sweep;
-}
-
-void sql_sweep_stop(struct sql_server *server) {
-    struct sql_sweep *sweep = server->sweep;
-    if (sweep == NULL) return;
-    co_finish(sweep->co);
-    env_timer_stop(&sweep->timer);
+static void deinit(void *arg) {
+    struct sql_sweep *sweep = arg;
     sql_reclaim_deinit(&sweep->reclaim);
     free_ended(sweep->ended);
     mem_free(sweep->removed);
-    mem_free(sweep);
-    server->sweep = NULL;
+}
+
+void sql_sweep_start(struct sql_server *server) {
+    struct tasks *tasks = server->options.tasks;
+    if (tasks == NULL) return;
+    struct sql_sweep *sweep = server->sweep = TASKS_NEW(tasks, struct sql_sweep, deinit);
+    sweep->server = server;
+    sql_reclaim_init(&sweep->reclaim, &server->options);
+    task_start(tasks, run, sweep, NULL);
 }
 
 void sql_sweep_wake(struct sql_server *server) {
-    if (server->sweep == NULL) return;
-    server->sweep->wanted = true;
-    co_wake(server->sweep->co);
+    if (server->sweep != NULL) task_event_set(&server->sweep->wanted);
 }
 
 void sql_sweep_note_temporary(struct sql_context *context) {

@@ -8,7 +8,6 @@ struct sql_context;
 struct sql_server;
 
 void sql_sweep_start(struct sql_server *server);
-void sql_sweep_stop(struct sql_server *server);
 /* A table may have been dropped. */
 void sql_sweep_wake(struct sql_server *server);
 /* The session is about to give up its temporary schema, if it has one (sql_path.h). */

@@ -85,7 +85,6 @@ enum status sql_globals_check_restored(const struct sql_globals *globals,
 
 /* For the next minute, validates the node's snapshot in the background before it gets too old. */
 void sql_globals_prefetch(struct sql_server *server);
-void sql_globals_stop_prefetch(struct sql_server *server);
 
 /* These return NULL if there is none. A dropped database is not found; an alias finds database
  * 0. */

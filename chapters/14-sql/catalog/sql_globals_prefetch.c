@@ -1,7 +1,6 @@
 /* sql_globals_prefetch.c - keeps privilege checks from waiting for the catalog's leader, which may
  * be in another region. The limit on the snapshot's age still holds: if this falls behind,
  * statements validate the snapshot themselves. */
-#include "co.h"
 #include "sql_catalog_expiry.h"
 #include "sql_globals.h"
 
@@ -11,7 +10,7 @@
 static void run_prefetcher(void *arg) {
     struct sql_server *server = arg;
     struct env *env = server->options.env;
-    while (co_sleep(env, SQL_GLOBALS_MAX_AGE_NS / 4) == STATUS_OK &&
+    while (task_sleep(env, SQL_GLOBALS_MAX_AGE_NS / 4) &&
            env_now_ns(env) < server->globals.prefetch_until_ns) {
         struct request request = request_init(env_deadline_ns(env, READ_TIMEOUT_NS));
         struct sql_globals *globals = NULL;
@@ -21,18 +20,10 @@ static void run_prefetcher(void *arg) {
         if (status == STATUS_OK) status = sql_catalog_poll(server, &request, 0, &error);
         if (status != STATUS_OK) break;
     }
-    server->globals.prefetcher = NULL;
 }
 
 void sql_globals_prefetch(struct sql_server *server) {
     struct sql_globals_cache *cache = &server->globals;
     cache->prefetch_until_ns = env_deadline_ns(server->options.env, PREFETCH_FOR_NS);
-    if (cache->prefetcher != NULL || server->options.coroutines == NULL) return;
-    if (co_spawn(server->options.coroutines, run_prefetcher, server, &cache->prefetcher) !=
-        STATUS_OK)
-        cache->prefetcher = NULL;
-}
-
-void sql_globals_stop_prefetch(struct sql_server *server) {
-    if (server->globals.prefetcher != NULL) co_finish(server->globals.prefetcher);
+    task_start(server->options.tasks, run_prefetcher, server, &cache->prefetcher);
 }

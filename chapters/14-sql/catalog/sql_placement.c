@@ -129,18 +129,12 @@ static void run_reader(void *arg) {
     struct sql_task task;
     sql_task_begin(&task, server, READ_LIMIT_NS, PRIORITY_NORMAL);
     enum status status = read_rules(task.txn, &task.arena, &rules, NULL);
-    server->rules_reader = NULL;
     server->rules_call->done(server->rules_call, status, &rules);
     (void)sql_task_end(&task, status);
 }
 
 void sql_placement_read(struct sql_server *server, struct span_rules_call *call) {
     server->rules_call = call;
-    enum status status =
-        co_spawn(server->options.coroutines, run_reader, server, &server->rules_reader);
-    if (status != STATUS_OK) call->done(call, status, NULL);
-}
-
-void sql_placement_stop(struct sql_server *server) {
-    if (server->rules_reader) co_finish(server->rules_reader);
+    if (!task_start(server->options.tasks, run_reader, server, NULL))
+        call->done(call, STATUS_BUSY, NULL);
 }

@@ -32,6 +32,5 @@ enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
 
 /* For span_rule_source; the server has tasks. When those stop, the call ends: CANCELLED. */
 void sql_placement_read(struct sql_server *server, struct span_rules_call *call);
-void sql_placement_stop(struct sql_server *server);
 
 #endif

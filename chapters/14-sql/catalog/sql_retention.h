@@ -9,7 +9,6 @@
 #include "sql_server_options.h"
 
 void sql_retention_start(struct sql_server *server);
-void sql_retention_stop(struct sql_server *server);
 
 /* The highest GC threshold that the holds allow; HLC_MAX if there are none. Returns 0 and refreshes
  * the cache in the background if it is out of date. */

@@ -21,6 +21,7 @@ enum { SQL_LOCK_EPOCHS = 1024 };
 
 struct sql_server {
     struct sql_server_options options;
+    struct tasks *own_tasks; /* options.tasks, if the server has made them */
     const struct sql_upcalls *upcalls;
     struct budget memory;           /* of all sessions */
     struct budget superuser_memory; /* between `memory` and their sessions */
@@ -39,14 +40,13 @@ struct sql_server {
     struct sql_advisory *advisory; /* NULL: this node keeps no advisory locks */
     /* How many table locks were announced to this node, by table id modulo the size. */
     uint32_t lock_epochs[SQL_LOCK_EPOCHS];
-    struct sql_context *temporary; /* sessions with temporary tables */
-    bool leftovers;                /* temporary tables of ended sessions may remain */
-    struct sql_sweep *sweep;       /* NULL: this node sweeps nothing */
-    struct sql_analyzer *analyzer; /* NULL: it analyzes only when told to */
-    struct sql_spreader *spreader; /* NULL: it has never been needed */
-    struct sql_changes *changes;   /* the analyzer's counts; NULL without one */
-    struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
-    struct span_rules_call *rules_call;
+    struct sql_context *temporary;      /* sessions with temporary tables */
+    bool leftovers;                     /* temporary tables of ended sessions may remain */
+    struct sql_sweep *sweep;            /* NULL: this node sweeps nothing */
+    struct sql_analyzer *analyzer;      /* NULL: it analyzes only when told to */
+    struct sql_spreader *spreader;      /* NULL: it has never been needed */
+    struct sql_changes *changes;        /* the analyzer's counts; NULL without one */
+    struct span_rules_call *rules_call; /* sql_placement.c */
     struct sql_retention *retention;
     struct sql_sequence_waiter *sequence_queue;
     struct sql_sequence_usage *sequence_usage; /* by ID */

@@ -9,7 +9,7 @@
 
 struct sql_cluster_node {
     struct txn_cluster_node base;
-    struct co_pool *coroutines; /* for background jobs, and for the sessions of a later chapter */
+    struct co_pool *coroutines; /* for statements, and for the sessions of a later chapter */
     struct sql_server *sql;
 };
 

@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <uthash.h>
 
-#include "co.h"
 #include "feature_level.h"
 #include "mem.h"
 #include "sql_sequence_store.h"
@@ -64,12 +63,11 @@ static bool close_window(const struct sql_sequence_usage *usage) {
 
 static void run_closer(void *arg) {
     struct sql_sequence_usage *usage = arg;
-    while (co_sleep(usage->server->options.env, IDLE_NS / 4) == STATUS_OK) {
+    while (task_sleep(usage->server->options.env, IDLE_NS / 4)) {
         if (!is_idle(usage)) continue;
         uint64_t calls = usage->calls;
         if (close_window(usage) && usage->calls == calls) break;
     }
-    usage->closer = NULL;
     usage->calls = 0;
 }
 
@@ -95,9 +93,8 @@ bool sql_sequence_usage_begin(struct sql_server *server, uint64_t id) {
     usage->calls++;
     usage->running++;
     if (usage->closer != NULL) return true;
-    return usage->calls >= BUSY_CALLS && options->coroutines != NULL &&
-           feature_enabled(options->features, FEATURE_LEVEL_8) &&
-           co_spawn(options->coroutines, run_closer, usage, &usage->closer) == STATUS_OK;
+    return usage->calls >= BUSY_CALLS && feature_enabled(options->features, FEATURE_LEVEL_8) &&
+           task_start(options->tasks, run_closer, usage, &usage->closer);
 }
 
 void sql_sequence_usage_end(struct sql_server *server, uint64_t id) {
@@ -116,8 +113,5 @@ bool sql_sequence_usage_any_busy(const struct sql_server *server) {
 
 void sql_sequence_usage_stop(struct sql_server *server) {
     struct sql_sequence_usage *usage, *next;
-    HASH_ITER(hh, server->sequence_usage, usage, next) {
-        if (usage->closer != NULL) co_finish(usage->closer);
-        forget(usage);
-    }
+    HASH_ITER(hh, server->sequence_usage, usage, next) { forget(usage); }
 }

@@ -38,11 +38,8 @@ enum {
 #define BACKUP_HOLD_NAME BACKUP_HOLD_PREFIX "%016" PRIx64
 
 struct sql_server;
-struct backup_service;
 
-struct backup_service *backup_service_new(struct sql_server *sql, struct rpc_server *server);
-/* Cancels the running calls. Call it before sql_server_free, and in the same step of the event loop
- * as rpc_server_free. Accepts NULL. */
-void backup_service_free(struct backup_service *service);
+/* Calls run on sql_server_options.tasks. */
+void backup_serve(struct sql_server *sql, struct rpc_server *server);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "co.h"
 #include "mem.h"
 #include "row_codec.h"
 #include "sql_catalog_store.h"
@@ -120,7 +119,6 @@ static void read_catalog(void *arg) {
     budget_deinit(&memory);
     names->fresh_until_ns =
         env_deadline_ns(sql->options.env, names->spans.n_spans * PAUSE_PER_SPAN_NS);
-    names->reader = NULL;
     while (names->call_count > 0) {
         struct rpc_call *call = names->calls[--names->call_count];
         if (status == STATUS_OK)
@@ -131,8 +129,7 @@ static void read_catalog(void *arg) {
 }
 
 static bool start_reader(struct range_names *names) {
-    return names->reader || co_spawn(names->sql->options.coroutines, read_catalog, names,
-                                     &names->reader) == STATUS_OK;
+    return task_start(names->sql->options.tasks, read_catalog, names, &names->reader);
 }
 
 static void on_call(void *arg, struct rpc_call *call, struct slice payload) {
@@ -158,21 +155,16 @@ const Cairn__NamedSpans *range_names_spans(const struct range_names *names) {
     return names && names->spans.n_spans > 0 ? &names->spans : NULL;
 }
 
+static void deinit(void *names) { arena_deinit(&((struct range_names *)names)->arena); }
+
 struct range_names *range_names_new(struct sql_server *sql, struct rpc_server *server) {
-    struct range_names *names = MEM_NEW(struct range_names);
+    struct range_names *names = TASKS_NEW(sql->options.tasks, struct range_names, deinit);
     struct rpc_method method = {
         .id = METHOD_RANGE_NAMES, .name = "range names", .on_call = on_call, .arg = names};
     names->sql = sql;
     arena_init(&names->arena, 0);
     rpc_server_register(server, &method);
     return names;
-}
-
-void range_names_free(struct range_names *names) {
-    if (!names) return;
-    if (names->reader) co_finish(names->reader);
-    arena_deinit(&names->arena);
-    mem_free(names);
 }
 
 /* ---- printing -------------------------------------------------------------------------------- */

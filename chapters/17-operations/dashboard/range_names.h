@@ -15,10 +15,8 @@ enum { METHOD_RANGE_NAMES = 0x1750 }; /* never reused */
 struct range_names;
 struct sql_server;
 
+/* The result belongs to sql_server_options.tasks. The next three functions accept NULL. */
 struct range_names *range_names_new(struct sql_server *sql, struct rpc_server *server);
-/* Call it before freeing the SQL server, and in the same step of the event loop that frees the RPC
- * server. This function and the next three accept NULL. */
-void range_names_free(struct range_names *names);
 /* Starts to read the catalog, unless it is unchanged or was just read. */
 void range_names_refresh(struct range_names *names);
 bool range_names_is_loading(const struct range_names *names);

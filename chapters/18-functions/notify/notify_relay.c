@@ -19,7 +19,7 @@ struct relay {
     struct sql_server *server;
     struct subscriber *subscribers;
     struct co *reader; /* NULL: not running */
-    bool woken;
+    struct task_event woken;
     struct env_task broadcast;
 };
 
@@ -120,24 +120,19 @@ static void run_reader(void *arg) {
     if (poll_ns > POLL_NS) poll_ns = POLL_NS;
     while (relay->subscribers != NULL && !co_cancelled(relay->reader)) {
         struct error error;
-        relay->woken = false;
+        relay->woken.is_set = false;
         enum status status = read_interval(relay, &error);
         if (status != STATUS_OK)
             log_debug(env_log(env), "sql", "cannot read notifications: %s", error.message);
-        if (co_sleep(env, status == STATUS_OK ? PAUSE_NS : RETRY_NS) != STATUS_OK) break;
-        uint64_t deadline_ns = env_deadline_ns(env, poll_ns);
-        while (status == STATUS_OK && !relay->woken && await_until(env, deadline_ns)) {
-        }
+        if (!task_sleep(env, status == STATUS_OK ? PAUSE_NS : RETRY_NS)) return;
+        if (status == STATUS_OK)
+            (void)!task_event_wait(&relay->woken, env, env_deadline_ns(env, poll_ns));
     }
-    relay->reader = NULL;
 }
 
 /* ---- wake-ups -------------------------------------------------------------------------------- */
 
-void relay_wake(struct relay *relay) {
-    relay->woken = true;
-    if (relay->reader != NULL) co_wake(relay->reader);
-}
+void relay_wake(struct relay *relay) { task_event_set(&relay->woken); }
 
 static void broadcast(void *arg) {
     const struct relay *relay = arg;
@@ -159,11 +154,8 @@ void relay_wake_all(struct relay *relay) {
 enum status relay_prepare(struct relay *relay, struct subscriber *subscriber, hlc_timestamp *since,
                           struct sql_error *error) {
     const struct sql_server_options *options = &relay->server->options;
-    if (relay->reader == NULL &&
-        co_spawn(options->coroutines, run_reader, relay, &relay->reader) != STATUS_OK) {
-        relay->reader = NULL;
+    if (!task_start(options->tasks, run_reader, relay, &relay->reader))
         return sql_error_from_status(error, STATUS_BUSY);
-    }
     if (subscriber->prev == NULL) DL_APPEND(relay->subscribers, subscriber);
     subscriber->paused = true;
     struct error cause;
@@ -200,7 +192,6 @@ struct relay *relay_new(struct sql_server *server) {
 }
 
 void relay_free(struct relay *relay) {
-    if (relay->reader != NULL) co_finish(relay->reader);
     env_unpost(relay->server->options.env, &relay->broadcast);
     mem_free(relay);
 }
