@@ -2,6 +2,7 @@
  * plan. */
 #include "placer.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "codec.h"
@@ -490,6 +491,7 @@ struct placer *placer_new(const struct placer_options *options) {
 
 void placer_free(struct placer *placer) {
     if (!placer) return;
+    assert(!placer->farewell.done);
     env_timer_stop(&placer->look);
     dismiss_asker(placer);
     range_census_free(placer->census);

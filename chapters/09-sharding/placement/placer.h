@@ -51,8 +51,8 @@ struct placer_options {
 struct placer;
 
 struct placer *placer_new(const struct placer_options *options);
-/* In the same step as the kv, the peers and the ranges, and after them: they answer what is under
- * way. No work of it may be on a lane (env.h: env_work). NULL is fine. */
+/* Asserts that none of its calls is under way: the kv, the peers and the ranges answer those as
+ * they end. No work of it may be on a lane (env.h: env_work). NULL is fine. */
 void placer_free(struct placer *placer);
 
 /* METHOD_PLACER_RESTS begins a round, and is answered when that ends: with nothing if it found the

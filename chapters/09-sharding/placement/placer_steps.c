@@ -1,6 +1,7 @@
 /* placer_steps.c - see the header. */
 #include "placer_steps.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -348,6 +349,7 @@ void placer_steps_free(struct placer_steps *steps) {
     while (steps->errands) {
         struct errand *errand = steps->errands;
         steps->errands = errand->next;
+        assert(!is_under_way(errand) || env_timer_started(&errand->next_try));
         env_timer_stop(&errand->next_try);
         mem_free(errand);
     }

@@ -20,7 +20,7 @@ struct placer_steps;
 
 /* The options outlive it. */
 struct placer_steps *placer_steps_new(const struct placer_options *options);
-/* After the peers and the ranges, which end the steps that are under way. */
+/* Asserts that no step awaits an answer. */
 void placer_steps_free(struct placer_steps *steps);
 
 /* Begins the plan's steps as there is room. Both are borrowed until placer_steps_drop_plan. */

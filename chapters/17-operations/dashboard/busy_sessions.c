@@ -5,7 +5,6 @@
 
 #include "calendar.h"
 #include "cluster_time.h"
-#include "co.h"
 #include "sql_activity_service.h"
 #include "sql_locks.h"
 
@@ -90,21 +89,20 @@ static void poll_sessions(void *arg) {
     choose_items(busy, &locks, now_us);
     busy->missing_nodes = missing_nodes;
     busy->fresh_until_ns = env_deadline_ns(options->env, list.n_sessions * PAUSE_PER_SESSION_NS);
-    busy->poll = NULL;
 }
 
 void busy_sessions_refresh(struct busy_sessions *busy, struct sql_server *sql) {
     if (busy->poll || env_now_ns(sql->options.env) < busy->fresh_until_ns) return;
     busy->sql = sql;
-    (void)!co_spawn(sql->options.coroutines, poll_sessions, busy, &busy->poll);
+    task_start(sql->options.tasks, poll_sessions, busy, &busy->poll);
 }
 
 bool busy_sessions_are_current(const struct busy_sessions *busy) {
     return busy->items && env_now_ns(busy->sql->options.env) < busy->fresh_until_ns + GRACE_NS;
 }
 
-void busy_sessions_deinit(struct busy_sessions *busy) {
-    if (busy->poll) co_finish(busy->poll);
-    arena_deinit(&busy->arena);
-    *busy = (struct busy_sessions){0};
+static void deinit(void *busy) { arena_deinit(&((struct busy_sessions *)busy)->arena); }
+
+struct busy_sessions *busy_sessions_new(struct tasks *tasks) {
+    return TASKS_NEW(tasks, struct busy_sessions, deinit);
 }

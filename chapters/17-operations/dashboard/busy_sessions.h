@@ -8,6 +8,7 @@
 
 #include "arena.h"
 #include "sql_activity.pb-c.h"
+#include "task.h"
 
 enum { BUSY_SESSIONS_MAX = 100, BUSY_BLOCKERS_MAX = 5 };
 
@@ -33,11 +34,11 @@ struct busy_sessions {
     uint64_t fresh_until_ns;
 };
 
+/* The result is empty, and belongs to `tasks`, which must be the SQL server's. */
+struct busy_sessions *busy_sessions_new(struct tasks *tasks);
 /* Asks all nodes, unless the items are recent. */
 void busy_sessions_refresh(struct busy_sessions *busy, struct sql_server *sql);
 /* False if there are no items yet, or if they are too old to pass for the present. */
 bool busy_sessions_are_current(const struct busy_sessions *busy);
-/* Call it before the SQL server is freed. */
-void busy_sessions_deinit(struct busy_sessions *busy);
 
 #endif

@@ -44,8 +44,8 @@ struct dashboard {
     enum dashboard_phase phase;
     struct look last, next;
     struct cluster_feed feed;
-    struct top_statements statements;
-    struct busy_sessions sessions;
+    struct top_statements *statements;
+    struct busy_sessions *sessions;
     struct error expulsion; /* OK while the node is a member */
     struct cluster_json json;
     struct env_timer next_part;
@@ -65,7 +65,7 @@ static void look_deinit(struct look *look) {
 static void write_part(void *arg) {
     struct dashboard *dashboard = arg;
     bool is_loading = range_names_is_loading(dashboard->sources.names) ||
-                      dashboard->statements.poll || dashboard->sessions.poll;
+                      dashboard->statements->poll || dashboard->sessions->poll;
     if (is_loading && env_now_ns(dashboard->env) < dashboard->details_due_ns) {
         env_timer_start(dashboard->env, &dashboard->next_part,
                         env_deadline_ns(dashboard->env, DETAILS_POLL_NS));
@@ -73,7 +73,7 @@ static void write_part(void *arg) {
     }
     dashboard->json.names = range_names_spans(dashboard->sources.names);
     dashboard->json.sessions =
-        busy_sessions_are_current(&dashboard->sessions) ? &dashboard->sessions : NULL;
+        busy_sessions_are_current(dashboard->sessions) ? dashboard->sessions : NULL;
     if (!cluster_json_continue(&dashboard->json, &dashboard->document)) {
         env_timer_start(dashboard->env, &dashboard->next_part, env_deadline_ns(dashboard->env, 1));
         return;
@@ -106,7 +106,7 @@ static void on_census(void *arg, const struct census *census) {
         .picture = &look->picture,
         .before = dashboard->last.census ? &dashboard->last.picture : NULL,
         .feed = &dashboard->feed,
-        .statements = &dashboard->statements,
+        .statements = dashboard->statements,
         .refresh_ms = REFRESH_MS * (1 + census->range_count / RANGES_PER_REFRESH)};
     buf_clear(&dashboard->document);
     dashboard->phase = WRITING;
@@ -185,8 +185,8 @@ static unsigned write_document(void *arg, struct buf *body) {
         counter_add(dashboard->looks, 1);
         range_names_refresh(dashboard->sources.names);
         if (dashboard->sources.sql) {
-            top_statements_refresh(&dashboard->statements, dashboard->sources.sql);
-            busy_sessions_refresh(&dashboard->sessions, dashboard->sources.sql);
+            top_statements_refresh(dashboard->statements, dashboard->sources.sql);
+            busy_sessions_refresh(dashboard->sessions, dashboard->sources.sql);
         }
         dashboard->details_due_ns = env_deadline_ns(dashboard->env, DETAILS_WAIT_NS);
     }
@@ -223,10 +223,13 @@ static void add_files(struct http_pages *http) {
                                                  (void *)(uintptr_t)files[i].text, HEADERS});
 }
 
-struct dashboard *dashboard_new(struct env *env, struct metrics *metrics, struct http_pages *http) {
+struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct metrics *metrics,
+                                struct http_pages *http) {
     struct dashboard *dashboard = MEM_NEW(struct dashboard);
     dashboard->env = env;
     dashboard->server = http->server;
+    dashboard->statements = top_statements_new(tasks);
+    dashboard->sessions = busy_sessions_new(tasks);
     dashboard->looks = metrics_counter(metrics, "cairn_dashboard_looks_total",
                                        "Times that all nodes were asked, for /cluster.json.");
     env_timer_init(&dashboard->next_part, write_part, dashboard);
@@ -241,18 +244,11 @@ void dashboard_attach(struct dashboard *dashboard, const struct dashboard_source
     dashboard->phase = RESTING;
 }
 
-void dashboard_end_polls(struct dashboard *dashboard) {
-    if (!dashboard) return;
-    top_statements_deinit(&dashboard->statements);
-    busy_sessions_deinit(&dashboard->sessions);
-}
-
 void dashboard_free(struct dashboard *dashboard) {
     if (!dashboard) return;
     env_timer_stop(&dashboard->next_part);
     look_deinit(&dashboard->last);
     look_deinit(&dashboard->next);
-    dashboard_end_polls(dashboard);
     buf_deinit(&dashboard->document);
     mem_free(dashboard);
 }

@@ -21,12 +21,11 @@
 
 struct dashboard;
 
-/* Adds its pages to the server. */
-struct dashboard *dashboard_new(struct env *env, struct metrics *metrics, struct http_pages *http);
+/* Adds its pages to the server. The polls of SQL belong to `tasks`. */
+struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct metrics *metrics,
+                                struct http_pages *http);
 /* After the server, and before any of its sources. NULL is fine. */
 void dashboard_free(struct dashboard *dashboard);
-/* Call it before the SQL server is freed, if the dashboard outlives that. NULL is fine. */
-void dashboard_end_polls(struct dashboard *dashboard);
 
 struct dashboard_sources {
     uint64_t node_id;

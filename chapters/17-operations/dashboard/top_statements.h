@@ -7,6 +7,7 @@
 
 #include "arena.h"
 #include "sql_activity.pb-c.h"
+#include "task.h"
 
 enum { TOP_STATEMENTS_MAX = 10 };
 
@@ -21,9 +22,9 @@ struct top_statements {
     uint64_t fresh_until_ns;
 };
 
+/* The result is empty, and belongs to `tasks`, which must be the SQL server's. */
+struct top_statements *top_statements_new(struct tasks *tasks);
 /* Asks all nodes, unless the lists are recent. A node that does not answer in time is left out. */
 void top_statements_refresh(struct top_statements *top, struct sql_server *sql);
-/* Call it before the SQL server is freed. */
-void top_statements_deinit(struct top_statements *top);
 
 #endif

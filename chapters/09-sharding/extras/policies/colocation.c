@@ -6,6 +6,7 @@
 
 #include "mem.h"
 #include "range_hand_over.h"
+#include "task.h"
 
 #define LOOK_INTERVAL_NS (500 * NS_PER_MS)
 /* Elections come in clusters: a leader that has stayed for so long will stay. */
@@ -34,8 +35,7 @@ struct colocation {
     uint64_t home, home_since_ns; /* who leads the clock; 0: nobody, as far as we know */
     struct colocated *groups;
     size_t count, capacity;
-    size_t next; /* where the next look begins */
-    struct env_timer timer;
+    size_t next;                                 /* where the next look begins */
     bool (*allows)(void *arg, uint64_t node_id); /* NULL: always */
     void *allows_arg;
 };
@@ -78,8 +78,7 @@ static size_t give_some_away(struct colocation *colocation, uint64_t now_ns) {
     return moves;
 }
 
-static void look(void *arg) {
-    struct colocation *colocation = arg;
+static void look(struct colocation *colocation) {
     uint64_t now_ns = env_now_ns(colocation->env);
     look_for_home(colocation, now_ns);
     bool elsewhere = colocation->home != 0 && colocation->home != colocation->node_id;
@@ -92,8 +91,15 @@ static void look(void *arg) {
                  "transferring leaderships to the timestamp oracle's node heir=%" PRIu64
                  " groups=%zu",
                  colocation->home, moves);
-    env_timer_start(colocation->env, &colocation->timer,
-                    env_next_period_ns(colocation->env, LOOK_INTERVAL_NS));
+}
+
+static void gather_leaders(void *arg) {
+    struct colocation *colocation = arg;
+    uint64_t due_ns = env_deadline_ns(colocation->env, LOOK_INTERVAL_NS);
+    while (task_sleep_until(colocation->env, due_ns)) {
+        look(colocation);
+        due_ns = env_next_period_ns(colocation->env, LOOK_INTERVAL_NS);
+    }
 }
 
 void colocation_set_gate(struct colocation *colocation, bool (*allows)(void *arg, uint64_t node_id),
@@ -115,19 +121,14 @@ void colocation_remove(struct colocation *colocation, const struct local_range *
     }
 }
 
-struct colocation *colocation_new(struct env *env, const struct ranges *ranges, uint64_t node_id) {
-    struct colocation *colocation = MEM_NEW(struct colocation);
+static void deinit(void *colocation) { mem_free(((struct colocation *)colocation)->groups); }
+
+struct colocation *colocation_new(struct env *env, struct tasks *tasks, const struct ranges *ranges,
+                                  uint64_t node_id) {
+    struct colocation *colocation = TASKS_NEW(tasks, struct colocation, deinit);
     colocation->env = env;
     colocation->ranges = ranges;
     colocation->node_id = node_id;
-    env_timer_init(&colocation->timer, look, colocation);
-    env_timer_start(env, &colocation->timer, env_deadline_ns(env, LOOK_INTERVAL_NS));
+    task_start(tasks, gather_leaders, colocation, NULL);
     return colocation;
-}
-
-void colocation_free(struct colocation *colocation) {
-    if (colocation == NULL) return;
-    env_timer_stop(&colocation->timer);
-    mem_free(colocation->groups);
-    mem_free(colocation);
 }

@@ -15,7 +15,7 @@
  *  3. Row locks do not move with a leadership. So it moves when there are none; in a range that
  *     is never free of them, after a while, and only if all belong to short transactions.
  *
- * Loop only. */
+ * One task; no function here suspends. */
 #ifndef CAIRN_COLOCATION_H
 #define CAIRN_COLOCATION_H
 
@@ -23,9 +23,9 @@
 
 struct colocation;
 
-/* It is freed before the ranges. On a node that is not in the clock's group it does nothing. */
-struct colocation *colocation_new(struct env *env, const struct ranges *ranges, uint64_t node_id);
-void colocation_free(struct colocation *colocation); /* NULL is fine */
+/* It belongs to `tasks`. On a node that is not in the clock's group it does nothing. */
+struct colocation *colocation_new(struct env *env, struct tasks *tasks, const struct ranges *ranges,
+                                  uint64_t node_id);
 
 /* From now on leaderships go to the clock's node only while `allows` says so of it. */
 void colocation_set_gate(struct colocation *colocation, bool (*allows)(void *arg, uint64_t node_id),
