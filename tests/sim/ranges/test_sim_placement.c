@@ -314,6 +314,36 @@ TEST("4", 3, a_node_may_leave_only_if_three_remain_and_ends_when_nothing_needs_i
     end(estate);
 }
 
+struct tally {
+    size_t answered, accepted;
+};
+
+static void count_answer(void *arg, enum status status, struct slice reply,
+                         const struct error *error) {
+    struct tally *tally = arg;
+    (void)reply, (void)error;
+    tally->answered++;
+    tally->accepted += status == STATUS_OK;
+}
+
+static bool both_are_answered(void *tally) { return ((struct tally *)tally)->answered == 2; }
+
+TEST("4", 0, of_two_nodes_that_ask_to_leave_at_once_only_one_goes_if_three_must_remain) {
+    struct estate *estate = begin(4, 4, 10);
+    struct sim *sim = estate->cluster.sim;
+    struct rpc_client *client =
+        rpc_client_new(&estate->rpc, sim_address(sim, 1), SIM_CLUSTER_PORT, NULL);
+    struct tally tally = {0};
+    Cairn__NodeWish wish = CAIRN__NODE_WISH__INIT;
+    wish.standing = NODE_LEAVING;
+    for (wish.node_id = 3; wish.node_id <= 4; wish.node_id++)
+        rpc_call_message(client, METHOD_NODE_SET_STANDING, &wish.base, NULL, count_answer, &tally);
+    assert_true(sim_run_until(sim, both_are_answered, &tally, 20 * NS_PER_S));
+    assert_int_equal(1, tally.accepted);
+    rpc_client_free(client);
+    end(estate);
+}
+
 static uint64_t count_rounds(const struct sim_cluster *cluster) {
     uint64_t rounds = 0;
     for (uint64_t node = 1; node <= cluster->node_count; node++)
