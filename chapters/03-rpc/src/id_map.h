@@ -1,4 +1,4 @@
-/* id_map.h - finds what is in flight by its request id: an intrusive hash table.
+/* id_map.h - finds a request, a Raft group or a node by its id: an intrusive hash table.
  *
  * Ids are handed out in sequence, so their low bits are the hash. Nodes are embedded in their
  * owner; only the table of buckets is allocated, at the first use. */

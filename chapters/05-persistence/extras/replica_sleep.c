@@ -153,7 +153,7 @@ static void wake_some_of(struct watched_node *node, size_t *count) {
 
 static void wake_some(void *arg) {
     struct replica_set *set = arg;
-    size_t awake = set->by_group.count - set->watch.resting;
+    size_t awake = set->by_group.by_id.count - set->watch.resting;
     bool behind = replica_pace_is_behind(set);
     size_t count = awake < MANY && !behind ? WAKES_AT_ONCE : 1;
     uint64_t pause_ns = behind ? WAKE_PAUSE_BEHIND_NS : WAKE_PAUSE_NS;

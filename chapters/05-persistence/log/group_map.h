@@ -1,22 +1,15 @@
 /* group_map.h - from a group's id to what belongs to it, however many groups there are.
  *
- * Open addressing with linear probing; at most half full, so that a look-up costs one or two steps.
- * Pure. Nobody walks it: order would depend on the hash. */
+ * An id_map that allocates its nodes, for values that embed none. Pure. */
 #ifndef CAIRN_GROUP_MAP_H
 #define CAIRN_GROUP_MAP_H
 
-#include <stddef.h>
-#include <stdint.h>
-
-struct group_slot {
-    uint64_t group;
-    void *value; /* NULL: free */
-};
+#include "id_map.h"
 
 /* {0} is an empty map. */
 struct group_map {
-    struct group_slot *slots;
-    size_t count, capacity; /* capacity: 0 or a power of two */
+    struct id_map by_id;
+    struct group_entry *entries;
 };
 
 void group_map_deinit(struct group_map *map);
