@@ -41,9 +41,10 @@ def expect_all_rows(node):
 @test
 def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
     with Cluster() as cluster:
-        for words, answer in ((["remove", "3"], "only 2 would remain; add a node first"), (["drain", "9"], "no node 9"), (["drain"], "the number of a node")):
+        for words, status, answer in ((["remove", "3"], 1, "only 2 would remain; add a node first"), (["drain", "9"], 1, "no node 9"),
+                                      (["drain"], 2, "the number of a node")):
             code, text = cluster.cairn("node", *words)
-            equal(1, code, text)
+            equal(status, code, text)
             within(text, answer)
         busiest = cluster.leader().number
         code, text = cluster.cairn("node", "drain", str(busiest))
