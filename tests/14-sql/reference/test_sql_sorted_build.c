@@ -398,6 +398,43 @@ SQL_TEST("6", 0, a_build_collects_statistics_unless_they_already_show_a_large_ta
     query_returns(client, rows, "11000");
 }
 
+static void build_index(void *client) {
+    query_succeeds(client, "CREATE INDEX by_v ON t (v) INCLUDE (w)");
+    client_close(client);
+}
+
+/* Whenever the build sends a command, `client` changes the next of the index's first entries. */
+static void build_beside_updates(struct client *client, int updates) {
+    static struct client builder;
+    client_open(&builder, client->fixture);
+    fixture_spawn(client->fixture, build_index, &builder);
+    for (int done = 0; client->session->context.server->sessions > 1;) {
+        uint64_t commands = counted(client, "cairn_store_commands_total");
+        assert_status(STATUS_OK, co_yield());
+        if (done == updates || counted(client, "cairn_store_commands_total") == commands) continue;
+        char update[64];
+        snprintf(update, sizeof update, "UPDATE t SET w = w + 1 WHERE id = %d", 12000 - done++);
+        query_succeeds(client, update);
+    }
+}
+
+/* An update is one commit, and its conflict costs the build another. Whether it causes a conflict
+ * depends on timing, so there are several builds. */
+SQL_TEST("6", 0, a_build_returns_to_large_commits_after_conflicts) {
+    enum { UPDATES = 30, BUILDS = 8, OTHER_COMMITS_MAX = 20 };
+    create_large_table(client);
+    query_succeeds(client, "ANALYZE t");
+    for (int build = 0; build < BUILDS; build++) {
+        uint64_t before = counted(client, "cairn_txn_commits_total");
+        build_beside_updates(client, UPDATES);
+        assert_in_range(counted(client, "cairn_txn_commits_total") - before, 1,
+                        2 * UPDATES + OTHER_COMMITS_MAX);
+        query_returns(client, "SELECT count(*) FROM (SELECT v FROM t ORDER BY v LIMIT 20000) s",
+                      "12000");
+        query_succeeds(client, "DROP INDEX by_v");
+    }
+}
+
 static void build_until_cancelled(void *client) {
     query_fails(client, "CREATE INDEX by_v ON t (v)", "57014");
     client_close(client);
