@@ -48,6 +48,7 @@ void sql_escalation_begin_statement(struct sql_context *context, bool may_interr
     struct sql_escalation *escalation = escalation_of(context);
     bool is_first = context->txn == NULL || context->statements_done == 0;
     escalation->earlier_rows = is_first ? 0 : count_rows(escalation);
+    if (is_first) escalation->has_relocated = false;
     /* If the lock was refused or released, the following statements do not all ask again. */
     for (size_t i = 0; i < escalation->table_count; i++)
         if (escalation->tables[i].state == SQL_HAS_ASKED) escalation->earlier_rows = 0;
@@ -71,7 +72,12 @@ bool sql_escalation_begin_attempt(struct sql_context *context, unsigned conflict
 }
 
 bool sql_escalation_is_large(const struct sql_context *context) {
-    return count_rows(escalation_of(context)) >= 10 * few_rows(context);
+    const struct sql_escalation *escalation = escalation_of(context);
+    return escalation->has_relocated || count_rows(escalation) >= 10 * few_rows(context);
+}
+
+void sql_escalation_note_relocation(struct sql_context *context) {
+    escalation_of(context)->has_relocated = true;
 }
 
 /* Announces the lock. WOULD_BLOCK if another transaction can still write the table. */

@@ -34,6 +34,7 @@ struct sql_escalation {
     size_t table_count;
     uint64_t earlier_rows; /* of the transaction's earlier statements */
     bool may_interrupt;
+    bool has_relocated; /* the transaction conflicts with every writer of a table (sql_load.h) */
 };
 
 /* Before a statement's first attempt. `may_interrupt`: it will be repeated after a conflict,
@@ -42,7 +43,7 @@ void sql_escalation_begin_statement(struct sql_context *context, bool may_interr
 /* Before every other attempt, with the number of conflicts that the statement has lost. True if the
  * attempt will ask for a table lock, and so must begin without row locks. */
 bool sql_escalation_begin_attempt(struct sql_context *context, unsigned conflicts);
-/* Whether the last transaction has changed so many rows that LOCK TABLE is the remedy for 40001. */
+/* Whether the last transaction has written so many rows that LOCK TABLE is the remedy for 40001. */
 bool sql_escalation_is_large(const struct sql_context *context);
 
 /* For struct sql_lock_upcalls. */
@@ -51,5 +52,6 @@ enum status sql_escalation_lock_table(struct sql_context *context, const struct 
 enum status sql_escalation_note_rows(struct sql_context *context, const struct sql_table *table,
                                      uint64_t rows, bool removes_keys,
                                      struct sql_error *error) MUST_CHECK;
+void sql_escalation_note_relocation(struct sql_context *context);
 
 #endif

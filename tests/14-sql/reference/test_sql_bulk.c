@@ -322,6 +322,29 @@ SQL_TEST("1", 0, a_concurrent_insert_fails_a_large_copy_but_not_a_small_one) {
     client_close(&other);
 }
 
+SQL_TEST("1", 0, a_large_copy_that_loses_to_a_writer_is_advised_to_lock_the_table) {
+    static const char *const copies[] = {COPY, "BEGIN; " COPY "; END"};
+    struct client other;
+    client_open(&other, client->fixture);
+    set_up(client, TABLE);
+    input.other = &other;
+    input.script = "INSERT INTO t VALUES (0, 0)";
+    input.answer = "INSERT 0 1\n";
+    for (size_t i = 0; i < ARRAY_LEN(copies); i++) {
+        assert_answer_has("LOCK TABLE ... IN EXCLUSIVE MODE", client, copies[i]);
+        succeed(client, "ROLLBACK; DELETE FROM t");
+    }
+    input.script = "SET lock_timeout = 1; INSERT INTO t VALUES (0, 0)";
+    input.answer = "SET\nERROR:  55P03: canceling statement due to lock timeout\n";
+    succeed(client, "BEGIN; LOCK TABLE t IN EXCLUSIVE MODE; " COPY "; END");
+
+    /* The next transaction is small. */
+    succeed(client, "BEGIN; SELECT v FROM t WHERE id = 1; INSERT INTO t VALUES (0, 0)");
+    succeed(&other, "RESET lock_timeout; DELETE FROM t WHERE id = 1");
+    assert_answer_has("might succeed if retried", client, "COMMIT");
+    client_close(&other);
+}
+
 SQL_TEST("1", 0, of_a_large_copy_and_another_writer_the_second_to_commit_fails) {
     static const char *const changes[] = {"ALTER TABLE t ADD CHECK (v >= 0)",
                                           "INSERT INTO t VALUES (0, 0)"};
