@@ -1,6 +1,7 @@
 /* range_splitter.c - see the header.
  *
- *   look --- a range may be too large ---> survey --- it is ---> cut, border by border ---> look */
+ * One task repeats three steps: find a range that may be too large (next_due), survey it, and if it
+ * is too large, cut it at each border that the survey has found (survey_and_cut). */
 #include "range_splitter.h"
 
 #include <inttypes.h>
@@ -31,7 +32,7 @@ struct range_splitter {
     struct range_survey survey;
     struct range_cut cut;
     struct error cut_result;
-    struct task_event done; /* the survey, or the cut */
+    struct task_event done; /* set when the survey or a cut ends */
     uint64_t late_bytes;    /* written since the survey began, to any of the pieces */
     uint64_t excess_bytes;  /* by which the survey's size of the last piece may be too large */
     struct counter *splits, *surveyed_bytes;
