@@ -2,6 +2,8 @@
  * How this node asks others is in cluster_clock_draw.c. */
 #include "cluster_clock.h"
 
+#include <assert.h>
+
 #include "clock.pb-c.h"
 #include "cluster_clock_internal.h"
 #include "mem.h"
@@ -308,6 +310,7 @@ enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *
 
 void cluster_clock_free(struct cluster_clock *clock) {
     if (clock == NULL) return;
+    assert(cluster_clock_tickets(clock)->time == NULL); /* cluster_time_free clears it */
     env_timer_stop(&clock->tick);
     draws_deinit(clock);
     for (size_t i = 0; i < clock->caller_count; i++)

@@ -11,6 +11,7 @@
 #include "json_string.h"
 #include "mem.h"
 #include "range_names.h"
+#include "task.h"
 
 /* The more ranges there are to count, the longer the pause between two counts. */
 enum { REFRESH_MS = 1000, RANGES_PER_REFRESH = 2500 };
@@ -223,9 +224,17 @@ static void add_files(struct http_pages *http) {
                                                  (void *)(uintptr_t)files[i].text, HEADERS});
 }
 
+static void deinit(void *arg) {
+    struct dashboard *dashboard = arg;
+    env_timer_stop(&dashboard->next_part);
+    look_deinit(&dashboard->last);
+    look_deinit(&dashboard->next);
+    buf_deinit(&dashboard->document);
+}
+
 struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct metrics *metrics,
                                 struct http_pages *http) {
-    struct dashboard *dashboard = MEM_NEW(struct dashboard);
+    struct dashboard *dashboard = TASKS_NEW(tasks, struct dashboard, deinit);
     dashboard->env = env;
     dashboard->server = http->server;
     dashboard->statements = top_statements_new(tasks);
@@ -242,13 +251,4 @@ struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct met
 void dashboard_attach(struct dashboard *dashboard, const struct dashboard_sources *sources) {
     dashboard->sources = *sources;
     dashboard->phase = RESTING;
-}
-
-void dashboard_free(struct dashboard *dashboard) {
-    if (!dashboard) return;
-    env_timer_stop(&dashboard->next_part);
-    look_deinit(&dashboard->last);
-    look_deinit(&dashboard->next);
-    buf_deinit(&dashboard->document);
-    mem_free(dashboard);
 }

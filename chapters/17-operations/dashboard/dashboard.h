@@ -21,11 +21,9 @@
 
 struct dashboard;
 
-/* Adds its pages to the server. The polls of SQL belong to `tasks`. */
+/* Adds its pages to the server. The dashboard and its polls of SQL belong to `tasks`. */
 struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct metrics *metrics,
                                 struct http_pages *http);
-/* After the server, and before any of its sources. NULL is fine. */
-void dashboard_free(struct dashboard *dashboard);
 
 struct dashboard_sources {
     uint64_t node_id;

@@ -1,20 +1,21 @@
-/* authenticator.c - the cache of verdicts, and the coroutines that fill it. */
+/* authenticator.c - the cache of verdicts, and the tasks that fill it. */
 #include "authenticator.h"
 
 #include <stdio.h>
 #include <uthash.h>
 
-#include "co.h"
 #include "codec.h"
 #include "mem.h"
 #include "places.h"
+#include "sql_server.h"
+#include "task.h"
 #include "tls.h"
 
 #define VERDICT_NS NS_PER_S
 #define RETENTION_NS (120 * NS_PER_S)
 
-/* New logins get only half of the coroutines, so that a flood of them leaves room for others. */
-enum { VERDICTS_MAX = 32768, COROUTINES_MAX = 2048, NEW_LOGINS_MAX = COROUTINES_MAX / 2 };
+/* New logins get only half of the tasks, so that a flood of them leaves room for others. */
+enum { VERDICTS_MAX = 32768, LOGINS_MAX = 2048, NEW_LOGINS_MAX = LOGINS_MAX / 2 };
 
 struct verdict {
     struct scram_key key;
@@ -32,7 +33,7 @@ struct verdict {
 
 struct authenticator {
     struct login_service *logins;
-    struct co_pool *coroutines;
+    size_t running; /* logins */
     struct verdict *verdicts;
     struct places decided; /* oldest first */
     struct env_task announce;
@@ -79,7 +80,7 @@ static void run_login(void *arg) {
     verdict->status = co_cancelled(verdict->co) ? STATUS_UNAVAILABLE : decide(verdict);
     verdict->was_accepted |= verdict->status == STATUS_OK;
     verdict->decided_ns = env_now_ns(env);
-    verdict->co = NULL;
+    authenticator->running--;
     buf_deinit(&verdict->credentials.password);
     (void)places_take(&authenticator->decided, &verdict->place, SIZE_MAX);
     env_post(env, &authenticator->announce);
@@ -127,9 +128,12 @@ static struct verdict *add_verdict(struct authenticator *authenticator, struct s
 
 static enum status start_login(struct verdict *verdict, const struct credentials *credentials,
                                const char *peer) {
-    struct co_pool *coroutines = verdict->authenticator->coroutines;
-    if (!verdict->was_accepted && co_pool_live(coroutines) >= NEW_LOGINS_MAX) return STATUS_BUSY;
-    TRY(co_spawn(coroutines, run_login, verdict, &verdict->co));
+    struct authenticator *authenticator = verdict->authenticator;
+    struct tasks *tasks = authenticator->logins->sql->options.tasks;
+    if (authenticator->running >= (verdict->was_accepted ? LOGINS_MAX : NEW_LOGINS_MAX) ||
+        !task_start(tasks, run_login, verdict, &verdict->co))
+        return STATUS_BUSY;
+    authenticator->running++;
     place_leave(&verdict->place);
     (void)snprintf(verdict->peer, sizeof(verdict->peer), "%s", peer);
     verdict->credentials = *credentials;
@@ -150,6 +154,7 @@ enum status authenticator_check(struct authenticator *authenticator, const struc
         out->rights = built_in_rights(stream_security(stream));
         if (out->rights != 0) return STATUS_OK;
     }
+    if (authenticator->logins->sql == NULL) return STATUS_UNAVAILABLE;
     uint64_t now_ns = env_now_ns(authenticator->logins->env);
     struct scram_key key = key_of(credentials, stream_peer(stream));
     struct verdict *verdict;
@@ -186,7 +191,6 @@ struct authenticator *authenticator_new(struct login_service *logins, void (*on_
                                         void *arg) {
     struct authenticator *authenticator = MEM_NEW(struct authenticator);
     authenticator->logins = logins;
-    authenticator->coroutines = co_pool_new(logins->env, COROUTINES_MAX);
     authenticator->announce = (struct env_task){.callback = on_verdict, .arg = arg};
     return authenticator;
 }
@@ -196,6 +200,5 @@ void authenticator_free(struct authenticator *authenticator) {
     while (authenticator->verdicts != NULL)
         remove_verdict(authenticator, authenticator->verdicts);
     env_unpost(authenticator->logins->env, &authenticator->announce);
-    co_pool_free(authenticator->coroutines);
     mem_free(authenticator);
 }

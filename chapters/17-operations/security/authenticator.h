@@ -1,6 +1,6 @@
 /* authenticator.h - authenticates gRPC and HTTP requests, whose servers cannot suspend.
  *
- * A verdict is computed on a coroutine and cached. Until it is known, a check returns WOULD_BLOCK,
+ * A verdict is computed on a task, and cached. Until it is known, a check returns WOULD_BLOCK,
  * and the caller repeats it after `on_verdict`. Loop only.
  *
  * Invariants
@@ -23,7 +23,8 @@ struct identity {
 
 struct authenticator *authenticator_new(struct login_service *logins, void (*on_verdict)(void *arg),
                                         void *arg);
-/* Ends the logins in progress. Call it before the SQL server is freed. NULL is fine. */
+/* Ends the logins in progress. They are tasks of the SQL server, so its stop ends them too. NULL is
+ * fine. */
 void authenticator_free(struct authenticator *authenticator);
 
 /* The credentials of a request: its Authorization header or, if that is empty, its certificate.

@@ -1,6 +1,7 @@
 /* security.c - owns a node's certificates and connects its servers to the logins. */
 #include "security.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "certificate.h"
@@ -170,10 +171,12 @@ void security_detach(struct security *security) {
     security->logins.sql = NULL;
     grpc_guard_free(security->guard);
     authenticator_free(security->authenticator);
+    security->authenticator = NULL;
 }
 
 void security_free(struct security *security) {
     if (security == NULL) return;
+    assert(security->authenticator == NULL);
     env_set_dialer(security->env, NULL);
     login_throttle_deinit(&security->logins.throttle);
     tls_context_free(security->endpoint.context);

@@ -44,9 +44,9 @@ void security_configure_roles(const struct security *security, struct sql_server
 /* Lets logins look up roles in this SQL server. Until then, only the certificates of nodes, the
  * administrator and pg_monitor are accepted. */
 void security_attach(struct security *security, struct sql_server *sql, uint64_t cluster_id);
-/* Call it after the guarded servers are freed, and before the SQL server is. */
+/* Frees the guards, so the servers that they guard must have been freed. */
 void security_detach(struct security *security);
-/* Call it after security_detach, once all connections are closed. */
+/* Asserts that it is detached. All connections must be closed. */
 void security_free(struct security *security);
 
 #endif

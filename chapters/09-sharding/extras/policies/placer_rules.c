@@ -1,6 +1,8 @@
 /* placer_rules.c - see the header. */
 #include "placer_rules.h"
 
+#include <assert.h>
+
 #include "codec.h"
 #include "mem.h"
 #include "range_cut.h"
@@ -212,6 +214,7 @@ struct placer_rules *placer_rules_new(const struct placer_options *options) {
 }
 
 void placer_rules_free(struct placer_rules *rules) {
+    assert(!rules->read.done && !rules->cut.done);
     arena_deinit(&rules->arena);
     arena_deinit(&rules->cuts_arena);
     mem_free(rules);

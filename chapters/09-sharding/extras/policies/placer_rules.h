@@ -19,7 +19,7 @@ struct placer_rules;
 
 /* The options outlive it. */
 struct placer_rules *placer_rules_new(const struct placer_options *options);
-/* After the source of the rules and the kv, which end what is under way. */
+/* Asserts that no read and no cut is under way; the source of the rules and the kv end them. */
 void placer_rules_free(struct placer_rules *rules);
 
 /* A few times a second. A placer that is not in charge forgets the rules. */

@@ -38,10 +38,9 @@ struct rpc_server;
 enum status cluster_time_open(struct clock_group *group, struct engine *engine, struct peers *peers,
                               struct rpc_server *server, struct cluster_time **out,
                               struct error *error) MUST_CHECK;
-/* Supplies the roster, which tells which nodes are gateways. The roster must stay valid until the
- * step of the event loop that frees `time`. */
+/* Supplies the roster, which tells which nodes are gateways. Only a timer reads it. */
 void cluster_time_set_roster(struct cluster_time *time, const struct node_roster *roster);
-/* Call it in the same step of the event loop that frees the clock. Accepts NULL. */
+/* Detaches it from the clock, as cluster_clock_free asserts. Accepts NULL. */
 void cluster_time_free(struct cluster_time *time);
 
 /* The functions below accept any ticket clock. If its `time` is NULL they use the wall clock. */
