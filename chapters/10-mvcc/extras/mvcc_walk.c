@@ -56,6 +56,6 @@ bool mvcc_walk_read(struct mvcc_walk *walk, struct slice key, hlc_timestamp time
 }
 
 void mvcc_walk_end(struct mvcc_walk *walk) {
-    mvcc_scan_free(walk->scan);
+    if (walk->scan != NULL) mvcc_scan_free(walk->scan);
     *walk = (struct mvcc_walk){0};
 }
