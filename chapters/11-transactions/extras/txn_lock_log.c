@@ -107,7 +107,9 @@ enum status txn_watch_span(struct txn *txn, struct slice start, struct slice end
     TRY(txn_enter(txn, error));
     arena_reset(&txn->call_arena);
     hlc_timestamp moment = txn->read_timestamp;
-    TRY(txn_leave(txn, txn_reconcile(txn, TXN_KEEP, moment, moment, error)));
+    enum status status = txn_validate_late_span(txn, TXN_KEEP, start, end, &moment, error);
+    if (status == STATUS_OK) status = txn_reconcile(txn, TXN_KEEP, moment, moment, error);
+    TRY(txn_leave(txn, status));
     struct txn_log_entry entry = {span_range(0, start, end), TXN_VALIDATE_VERSION, false};
     if (txn->lock_log.enabled && log_append(&txn->lock_log, entry)) return STATUS_OK;
     read_set_add_range(&txn->reads, start, end);

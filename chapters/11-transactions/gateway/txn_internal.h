@@ -17,6 +17,7 @@
 #include "txn_fence_internal.h"
 #include "txn_filter.h"
 #include "txn_history.h"
+#include "txn_late_read.h"
 #include "txn_lock_log.h"
 #include "txn_locks_internal.h"
 #include "txn_predicate.h"

@@ -164,8 +164,11 @@ static enum status read_remote(struct txn *txn, ProtobufCBinaryData *keys, size_
         else if (value->timestamp > newest)
             newest = value->timestamp;
     }
-    if (moment <= txn->read_timestamp)
-        TRY(txn_reconcile(txn, flags, newest, reply->read_timestamp, error));
+    if (moment <= txn->read_timestamp) {
+        hlc_timestamp valid_at = reply->read_timestamp;
+        TRY(txn_validate_late_keys(txn, flags, keys, count, &valid_at, error));
+        TRY(txn_reconcile(txn, flags, newest, valid_at, error));
+    }
     txn_keep_keys(txn, flags, keys, reply);
     return STATUS_OK;
 }

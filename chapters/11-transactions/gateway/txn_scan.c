@@ -243,13 +243,17 @@ static void end_piece_at(struct txn_cursor *cursor, struct slice resume) {
     cursor->exhausted = false;
 }
 
+static struct slice resume_key_of(const struct txn_cursor *cursor,
+                                  const Cairn__KvScanReply *reply) {
+    return reply->more ? rpc_slice(reply->resume_key) : buf_slice(&cursor->border);
+}
+
 /* The piece that the reply covers becomes the current one, the rest is what remains to be asked. */
 static void divide(struct txn_cursor *cursor, const Cairn__KvScanReply *reply) {
-    struct slice resume = reply->more ? rpc_slice(reply->resume_key) : buf_slice(&cursor->border);
     set(&cursor->piece_start, buf_slice(&cursor->start));
     set(&cursor->piece_end, buf_slice(&cursor->end));
     cursor->exhausted = !reply->more && !cursor->has_border;
-    if (!cursor->exhausted) end_piece_at(cursor, resume);
+    if (!cursor->exhausted) end_piece_at(cursor, resume_key_of(cursor, reply));
 }
 
 static enum status ask_range(struct txn_cursor *cursor, Cairn__KvScanReply **reply,
@@ -295,6 +299,17 @@ static void keep_spans(struct txn_cursor *cursor, const Cairn__KvScanReply *repl
     }
 }
 
+/* Runs before divide, so that a failure leaves the cursor where it was. */
+static enum status reconcile_page(struct txn_cursor *cursor, const Cairn__KvScanReply *reply,
+                                  struct error *error) {
+    struct slice start = buf_slice(&cursor->start), end = buf_slice(&cursor->end);
+    if (reply->more || cursor->has_border)
+        *(cursor->reverse ? &start : &end) = resume_key_of(cursor, reply);
+    hlc_timestamp valid_at = reply->read_timestamp;
+    TRY(txn_validate_late_span(cursor->txn, cursor->flags, start, end, &valid_at, error));
+    return txn_reconcile(cursor->txn, cursor->flags, reply->newest, valid_at, error);
+}
+
 static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     struct txn *txn = cursor->txn;
     arena_reset(&txn->call_arena);
@@ -308,7 +323,7 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     if (cursor->program.len > 0 && cursor->on_progress) cursor->on_progress(cursor->progress_arg);
     txn_adopt_timestamp(txn, reply->read_timestamp);
     if (txn_moment_of(txn, buf_slice(&cursor->start)) <= txn->read_timestamp)
-        TRY(txn_reconcile(txn, cursor->flags, reply->newest, reply->read_timestamp, error));
+        TRY(reconcile_page(cursor, reply, error));
     divide(cursor, reply);
     cursor->page = reply;
     cursor->page_next = 0;

@@ -8,6 +8,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "txn_fixture.h"
+#include "txn_locks.h"
 
 /* ---- the stories ---------------------------------------------------------------------------- */
 
@@ -369,6 +370,43 @@ LEVEL_TEST(TXN_READ_COMMITTED, TXN_READ_COMMITTED,
     txn_read_at(txn, 0);
     assert_status(STATUS_CONFLICT, get(txn, "y", TXN_FOR_UPDATE, NULL));
     txn_free(txn);
+}
+
+enum kept_read { KEPT_KEY, KEPT_SCAN, KEPT_REVERSE_SCAN, KEPT_WATCH, KEPT_READ_KINDS };
+
+/* A statement locks a version of "hot" that is newer than its snapshot, and then makes a kept read
+ * of "k" at that snapshot. The key `changed` is written in between. Returns the commit's status. */
+static enum status lock_then_keep(struct node *node, enum kept_read kind, const char *changed) {
+    char rows[SCAN_TEXT_MAX];
+    struct txn_scan span = {.start = SLICE_LITERAL("k"),
+                            .end = SLICE_LITERAL("l"),
+                            .flags = TXN_KEEP,
+                            .reverse = kind == KEPT_REVERSE_SCAN};
+    put_alone(node, "k", "1");
+    struct txn *txn = begin_at(node, TXN_READ_COMMITTED);
+    assert_status(STATUS_OK, get(txn, "k", 0, NULL));
+    put_alone(node, changed, "2");
+    put_alone(node, "hot", "2");
+    assert_status(STATUS_OK, get(txn, "hot", TXN_FOR_UPDATE, NULL));
+    assert_status(STATUS_OK, put(txn, "hot", "3"));
+    if (kind == KEPT_KEY)
+        assert_status(STATUS_OK, get(txn, "k", TXN_KEEP, NULL));
+    else if (kind == KEPT_WATCH)
+        assert_status(STATUS_OK, txn_watch_span(txn, span.start, span.end, NULL));
+    else
+        assert_status(STATUS_OK, scan(txn, &span, rows));
+    enum status status = txn_commit(txn, NULL);
+    txn_free(txn);
+    return status;
+}
+
+LEVEL_TEST(TXN_READ_COMMITTED, TXN_READ_COMMITTED,
+           a_kept_read_after_a_lock_conflicts_only_if_its_own_keys_changed) {
+    (void)level;
+    for (enum kept_read kind = 0; kind < KEPT_READ_KINDS; kind++) {
+        assert_status(STATUS_CONFLICT, lock_then_keep(node, kind, "k"));
+        assert_status(STATUS_OK, lock_then_keep(node, kind, "other"));
+    }
 }
 
 enum { CLIENTS = 32, ROUNDS = 5 };
