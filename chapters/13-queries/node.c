@@ -33,7 +33,7 @@ static void print_tables(const struct sql_memory_catalog *tables) {
         const struct sql_table *table = tables->tables[i];
         struct arena arena;
         arena_init(&arena, 0);
-        printf("%s (", table->name);
+        printf("%s (", table->object.name);
         for (uint32_t c = 0; c < table->column_count; c++) {
             const struct sql_table_column *column = &table->columns[c];
             printf("%s%s %s", c > 0 ? ", " : "", column->name,

@@ -6,7 +6,7 @@
 #include "sql_tsvector.h"
 
 static void list_rows(struct system_rows *rows) {
-    if (strcmp(rows->table->name, "pg_ts_config") != 0) return;
+    if (strcmp(rows->table->object.name, "pg_ts_config") != 0) return;
     for (size_t i = 0; i < SQL_CONFIGURATION_COUNT; i++)
         ROW(rows, number(sql_configurations[i].oid), text(sql_configurations[i].name));
 }

@@ -26,7 +26,8 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
             return f"{before}#{token.sub(rename, directive)}"
         return match[0] if match[0] in defined else names.get(match[0], match[0])
 
-    token, defined = re.compile(rf"{cfile.NOISE.pattern}|\w+", cfile.NOISE.flags), cfile.functions(text)
+    members = "".join(rf"{re.escape(name)}\b|" for name in names if not name.isidentifier())  # such as table->id
+    token, defined = re.compile(rf"{cfile.NOISE.pattern}|{members}\w+", cfile.NOISE.flags), cfile.functions(text)
     return token.sub(rename, text)
 
 

@@ -4,7 +4,7 @@
 #include "sql_parser.h"
 
 static enum status no_tables(void *context, const char *schema, const char *name,
-                             const struct sql_table **out, struct sql_error *error) {
+                             const struct sql_object **out, struct sql_error *error) {
     (void)context;
     (void)schema;
     (void)name;

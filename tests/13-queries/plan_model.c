@@ -107,7 +107,7 @@ static struct rows run_scan(struct arena *arena, const struct sql_plan *plan,
                             const struct model_table *table) {
     const struct sql_plan_scan *scan = &plan->scan;
     struct rows rows = {0};
-    while (strcmp(table->name, scan->table->name) != 0)
+    while (strcmp(table->name, scan->table->object.name) != 0)
         table++;
     for (size_t i = 0; i < table->count; i++) {
         struct row stored = {.width = MODEL_COLUMNS}, row = {.width = plan->column_count};

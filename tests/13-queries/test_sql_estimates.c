@@ -132,9 +132,9 @@ static void expect_last(int sales, const char *filter, const char *last, const c
             top = top->left;
         const struct sql_plan *scan = top->left->kind == SQL_PLAN_SCAN ? top->left : top->right;
         if (top->join.key_count == 0) fail_msg("%s\nhas lost a join condition", query);
-        if (strcmp(scan->scan.table->name, last) != 0)
+        if (strcmp(scan->scan.table->object.name, last) != 0)
             fail_msg("%s\njoins %s last, but %s. Does every trial have its own conditions?", query,
-                     scan->scan.table->name, why);
+                     scan->scan.table->object.name, why);
     }
 }
 

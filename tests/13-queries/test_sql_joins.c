@@ -93,7 +93,8 @@ static const char *explained(void) {
 static const char *shape_of(const struct sql_plan *node) {
     struct arena *arena = &fixture.arena;
     if (node->kind == SQL_PLAN_SCAN)
-        return arena_printf(arena, "%s%s", node->scan.table->name, node->scan.filter ? "?" : "");
+        return arena_printf(arena, "%s%s", node->scan.table->object.name,
+                            node->scan.filter ? "?" : "");
     if (!node->left) return "kept";
     const char *left = shape_of(node->left);
     if (!node->right)

@@ -114,7 +114,7 @@ static bool is_key(const struct condition *condition, unsigned left, unsigned ri
 
 static unsigned tables_of(const struct sql_plan *plan) {
     if (!plan) return 0;
-    if (plan->kind == SQL_PLAN_SCAN) return 1u << (plan->scan.table->name[1] - '0');
+    if (plan->kind == SQL_PLAN_SCAN) return 1u << (plan->scan.table->object.name[1] - '0');
     return tables_of(plan->left) | tables_of(plan->right);
 }
 

@@ -52,7 +52,8 @@ static const char *join_name(const struct sql_plan *node) {
 static const char *shape_of(const struct sql_plan *node) {
     struct arena *arena = &fixture.arena;
     if (node->kind == SQL_PLAN_SCAN)
-        return arena_printf(arena, "%s%s", node->scan.table->name, node->scan.filter ? "?" : "");
+        return arena_printf(arena, "%s%s", node->scan.table->object.name,
+                            node->scan.filter ? "?" : "");
     if (!node->left) return "nothing";
     const char *left = shape_of(node->left);
     if (!node->right)

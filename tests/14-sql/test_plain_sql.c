@@ -56,7 +56,7 @@ static void assert_full_sql(int invariant, const char *expected, struct client *
 /* ---- the catalog ---------------------------------------------------------------------------- */
 
 static enum status find_nothing(void *context, const char *schema, const char *name,
-                                const struct sql_table **out, struct sql_error *failure) {
+                                const struct sql_object **out, struct sql_error *failure) {
     (void)context, (void)schema, (void)name, (void)out, (void)failure;
     return STATUS_NOT_FOUND;
 }
@@ -85,10 +85,10 @@ SQL_TEST("0.1", 1, the_full_sql_layer_can_use_a_created_table) {
     struct plain_sql *db = begin(client);
     assert_ok(create(db, CREATE_PEOPLE), &error);
     assert_holds(5, txn_commit_timestamp(db->txn) == 0, "only plain_run_statement may commit");
-    assert_holds(1, stored_table(db, "people")->id != 0,
+    assert_holds(1, stored_table(db, "people")->object.id != 0,
                  "the descriptor was encoded before the table had an ID");
     assert_ok(txn_get(db->txn, plain_name_key(db, "people"), 0, &db->value, &error), &error);
-    assert_holds(1, plain_decode_id(buf_slice(&db->value)) == stored_table(db, "people")->id,
+    assert_holds(1, plain_decode_id(buf_slice(&db->value)) == stored_table(db, "people")->object.id,
                  "the name leads to another ID than the one in the descriptor");
     assert_ok(end(db, STATUS_OK), &error);
     assert_full_sql(1, "INSERT 0 3\n", client, INSERT_PEOPLE);
@@ -131,7 +131,7 @@ SQL_TEST("0.2", 5, only_an_unknown_name_is_reported_as_not_found) {
     set_up(client, CREATE_PEOPLE);
     struct plain_sql *db = begin(client);
     assert_status(STATUS_NOT_FOUND, plain_find_table(db, "pets", &table, &error));
-    struct slice key = plain_descriptor_key(db, stored_table(db, "people")->id);
+    struct slice key = plain_descriptor_key(db, stored_table(db, "people")->object.id);
     assert_ok(txn_put(db->txn, key, SLICE_LITERAL("\xff"), &error), &error);
     assert_status(STATUS_CORRUPT, plain_find_table(db, "people", &table, &error));
     cancel(db);

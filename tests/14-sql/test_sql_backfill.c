@@ -25,12 +25,12 @@ static void expect_index_scan(struct client *client, const char *index, const ch
 /* Of table t, in the session's open transaction. */
 static const struct sql_table *read_descriptor(struct sql_session *session,
                                                struct sql_catalog_pins *pins) {
-    const struct sql_table *table;
+    const struct sql_object *table;
     struct sql_error error;
     session->context.catalog.pins = pins;
     assert_ok(sql_catalog_view_read(&session->context.catalog, NULL, "t", &table, &error), NULL);
     session->context.catalog.pins = NULL;
-    return table;
+    return sql_object_table(table);
 }
 
 /* ---- entries: ALTER TABLE uses the same backfill, and none of the later functions ------------ */

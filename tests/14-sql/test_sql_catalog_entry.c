@@ -41,17 +41,16 @@ static hlc_timestamp now(struct client *client) {
 }
 
 static struct sql_catalog_entry entry_of(hlc_timestamp from, hlc_timestamp until) {
+    static struct sql_table table = {
+        .object = {.id = 500, .version = 7, .schema = "public", .name = "t"}};
     return (struct sql_catalog_entry){
-        .table = {.id = 500, .version = 7, .schema = "public", .name = "t"},
-        .from = from,
-        .until = until,
-        .state = ENTRY_CACHED};
+        .object = &table.object, .from = from, .until = until, .state = ENTRY_CACHED};
 }
 
 /* Valid until the next call. */
 static struct slice prefix_of(const struct sql_catalog_entry *entry) {
     static uint8_t bytes[TABLE_PREFIX_BYTES];
-    return catalog_table_prefix(&entry->table, bytes);
+    return catalog_table_prefix(entry->object, bytes);
 }
 
 static void commit_fence(struct txn *txn, const struct sql_catalog_entry *entry) {
@@ -124,7 +123,7 @@ SQL_TEST("8.2", 4, a_transaction_claims_all_that_the_node_knows) {
     struct sql_catalog_entry entry = entry_of(10, 20);
     struct txn *txn = begin(client);
     catalog_entry_expect(txn, &entry);
-    hlc_timestamp claimed = txn_version_since(txn, prefix_of(&entry), entry.table.version);
+    hlc_timestamp claimed = txn_version_since(txn, prefix_of(&entry), entry.object->version);
     if (claimed != entry.until)
         fail_msg("The entry has version 7, and is valid from 10 until 20. The transaction must "
                  "expect that version as of 20, not %llu (0: not at all)",
@@ -199,7 +198,7 @@ struct node {
 static const struct sql_catalog_entry *visit(struct client *client, struct sql_catalog_cache *cache,
                                              struct sql_catalog_pins *pins, enum status *read) {
     struct sql_catalog_view view;
-    const struct sql_table *table;
+    const struct sql_object *table;
     struct sql_error error;
     struct txn *txn = begin(client);
     sql_catalog_view_init(&view, cache);

@@ -21,7 +21,7 @@ static struct txn *begin_at(struct client *client, hlc_timestamp past) {
 /* False if the range refuses. Without an entry, it reads a key of no table. */
 static bool read_table(struct txn *txn, const struct sql_catalog_entry *entry) {
     uint8_t bytes[TABLE_PREFIX_BYTES];
-    struct slice key = entry ? catalog_table_prefix(&entry->table, bytes) : SLICE_LITERAL("other");
+    struct slice key = entry ? catalog_table_prefix(entry->object, bytes) : SLICE_LITERAL("other");
     struct buf value = BUF_INIT;
     struct error error;
     enum status status = txn_get(txn, key, 0, &value, &error);
@@ -92,10 +92,11 @@ static void close_view(struct sql_catalog_view *view) {
 }
 
 static void look_up(struct node *node, struct sql_catalog_view *view, size_t t) {
-    const struct sql_table *table;
+    const struct sql_object *object;
     struct sql_error error;
-    assert_status(STATUS_OK, sql_catalog_view_find(view, NULL, tables[t], &table, &error));
-    node->entries[t] = CONTAINER_OF(table, struct sql_catalog_entry, table);
+    assert_status(STATUS_OK, sql_catalog_view_find(view, NULL, tables[t], &object, &error));
+    for (size_t i = 0; i < view->used.count; i++)
+        if (view->used.entries[i]->object == object) node->entries[t] = view->used.entries[i];
 }
 
 /* A transaction of one read. Returns its snapshot. */

@@ -64,7 +64,7 @@ static void check_entry(const struct definition *d, const struct sql_table *tabl
         struct sql_datum value = datum_of(cells[d->key[i]]);
         row_key_put(&primary_key, &value);
     }
-    row_key_prefix(&key, table->id, table->indexes[1].id);
+    row_key_prefix(&key, table->object.id, table->indexes[1].id);
     for (size_t i = 0; i < d->count; i++) {
         int cell = cells[d->columns[i].column];
         struct sql_datum value = datum_of(d->columns[i].doubled && cell > 0 ? 2 * cell : cell);

@@ -118,7 +118,7 @@ static void store_stone(struct cluster *c, uint32_t i) {
         {.column_id = table->columns[2].id, .value = sql_datum_int(SQL_INT4, stones[i].grams)}};
     struct buf bytes = BUF_INIT;
     fields[1].value.is_null = stones[i].grams == NOT_WEIGHED;
-    row_key_prefix(&bytes, table->id, SQL_PRIMARY_INDEX_ID);
+    row_key_prefix(&bytes, table->object.id, SQL_PRIMARY_INDEX_ID);
     row_key_put(&bytes, &id);
     c->keys[i] = arena_dup_slice(&c->f.arena, buf_slice(&bytes));
     buf_clear(&bytes);

@@ -28,8 +28,9 @@ static void expect_reset(bool expected, const struct sql_table *before,
 TEST("1.4", 0, rows_are_sent_again_only_if_they_look_different) {
     struct sql_table_column columns[] = {{.id = 1, .name = "id"}, {.id = 2, .name = "v"}};
     struct sql_table_column renamed = {.id = 1, .name = "number"};
-    struct sql_table table = {.id = 101, .columns = columns, .column_count = 1}, changed = table;
-    changed.version++;
+    struct sql_table table = {.object.id = 101, .columns = columns, .column_count = 1},
+                     changed = table;
+    changed.object.version++;
     expect_reset(false, &table, &changed, "CREATE INDEX");
     changed.column_count = 2;
     expect_reset(true, &table, &changed, "ADD COLUMN");

@@ -105,7 +105,7 @@ PROPERTY_TEST("1.3", 3, any_interval_is_cut_as_little_as_a_schema_change_require
 static void change_table(struct sql_table *table, struct sql_table_column *columns) {
     struct sql_table_column *column = &columns[draw_below(table->column_count)];
     size_t change = draw_below(9);
-    table->version++;
+    table->object.version++;
     if (change == 0) column->name = column->name[0] == 'v' ? "renamed" : "v";
     if (change == 1) column->type.type = SQL_TEXT;
     if (change == 2) column->type.typmod++;
@@ -113,15 +113,15 @@ static void change_table(struct sql_table *table, struct sql_table_column *colum
     if (change == 4) column->state = column->state == SQL_PUBLIC ? SQL_WRITE_ONLY : SQL_PUBLIC;
     if (change == 5) column->hidden = !column->hidden;
     if (change == 6) column->not_null = !column->not_null;
-    if (change == 7) table->storage_id = table->id + draw_below(2);
+    if (change == 7) table->storage_id = table->object.id + draw_below(2);
     if (change == 8) table->column_count = 1 + (uint32_t)draw_below(COLUMNS);
 }
 
 /* Notes the descriptor, and returns what a consumer sees of it. */
 static const char *describe(struct arena *arena, const char *name, const struct sql_table *table) {
     const char *seen = arena_printf(arena, "%" PRIu64, sql_table_storage(table));
-    note("%s: id %" PRIu64 ", storage_id %" PRIu64 ", version %" PRIu64, name, table->id,
-         table->storage_id, table->version);
+    note("%s: id %" PRIu64 ", storage_id %" PRIu64 ", version %" PRIu64, name, table->object.id,
+         table->storage_id, table->object.version);
     for (uint32_t i = 0; i < table->column_count; i++) {
         const struct sql_table_column *column = &table->columns[i];
         const char *text =
@@ -136,7 +136,7 @@ static const char *describe(struct arena *arena, const char *name, const struct 
 
 PROPERTY_TEST("1.4", 0, any_schema_change_needs_a_reset_exactly_if_the_rows_look_different, 500) {
     struct sql_table_column old_columns[COLUMNS], new_columns[COLUMNS];
-    struct sql_table before = {.id = 101, .columns = old_columns, .column_count = 2};
+    struct sql_table before = {.object.id = 101, .columns = old_columns, .column_count = 2};
     struct arena arena;
     arena_init(&arena, 0);
     for (uint32_t i = 0; i < COLUMNS; i++)

@@ -22,7 +22,7 @@ struct sql_enum {
     const char *schema, *name;
     const struct slice *values; /* in ascending order */
     uint32_t count;
-    const struct sql_table *domain; /* its descriptor; NULL: it is an enum type */
+    const struct sql_domain *domain; /* its descriptor; NULL: it is an enum type */
 };
 
 /* Identifies an enum type: by name, or by `type` if the name is NULL. */

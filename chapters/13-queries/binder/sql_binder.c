@@ -106,16 +106,16 @@ enum status bind_check_count(struct binder *binder, size_t count, const char *wh
                          "a statement can have at most %d %s", BIND_LIST_MAX, what);
 }
 
-void bind_require(struct binder *binder, const struct sql_table *table, uint32_t privileges) {
+void bind_require(struct binder *binder, const struct sql_object *object, uint32_t privileges) {
     const struct sql_variables *variables = binder->build->variables;
     bool named = !binder->build->stored_text && !(variables && variables->is_stored);
     for (uint32_t i = binder->access_count; i > 0; i--) {
         struct bound_access *known = &binder->accesses[i - 1];
-        if (known->table != table || known->view != binder->view) continue;
+        if (known->object != object || known->view != binder->view) continue;
         known->privileges |= privileges;
         known->named |= named;
         return;
     }
-    struct bound_access access = {table, binder->view, privileges, named};
+    struct bound_access access = {object, binder->view, privileges, named};
     BIND_APPEND(binder, binder->accesses, binder->access_count, access);
 }

@@ -24,14 +24,15 @@ static RoutineArgument **with_actual_types(struct arena *arena, RoutineArgument 
 static enum status attach_routine(struct binder *binder, enum sql_type element,
                                   AggregateFunction *function) {
     const struct sql_objects *objects = binder->build->objects;
-    const struct sql_table *descriptor;
+    const struct sql_object *descriptor;
     enum status status =
         objects->find_by_id(objects->context, function->id, &descriptor, binder->error);
     if (status == STATUS_NOT_FOUND) /* it was dropped, and the aggregate with it */
         return sql_error_set(binder->error, SQLSTATE_UNDEFINED_FUNCTION,
                              "the aggregate's function no longer exists");
     TRY(status);
-    RoutineDescriptor *routine = arena_dup(binder->arena, descriptor->function, sizeof *routine);
+    RoutineDescriptor *routine =
+        arena_dup(binder->arena, sql_object_function(descriptor)->function, sizeof *routine);
     routine->args = with_actual_types(binder->arena, routine->args, routine->n_args, element);
     routine->outputs =
         with_actual_types(binder->arena, routine->outputs, routine->n_outputs, element);

@@ -42,7 +42,8 @@ static enum status add_primary_key(struct alter *alter, const struct ast_constra
         exists |= table->indexes[i].primary;
     if (exists) {
         return sql_error_set(alter->binder->error, SQLSTATE_INVALID_TABLE_DEFINITION,
-                             "multiple primary keys for table \"%s\" are not allowed", table->name);
+                             "multiple primary keys for table \"%s\" are not allowed",
+                             table->object.name);
     }
     if (unique.name == NULL) TRY(bind_free_name(alter->binder, table, NULL, "pkey", &unique.name));
     TRY(bind_unique(alter->binder, &unique, table));
@@ -89,7 +90,7 @@ static enum status set_default(struct alter *alter) {
     if (column->generation != AST_DEFAULTED) {
         return sql_error_set(alter->binder->error, SQLSTATE_SYNTAX_ERROR,
                              "column \"%s\" of relation \"%s\" is %s column", column->name,
-                             alter->table->name,
+                             alter->table->object.name,
                              column->generation == AST_STORED ? "a generated" : "an identity");
     }
     column->default_text = NULL;
@@ -111,7 +112,7 @@ static enum status add_identity(struct alter *alter) {
                              &sequence));
     if (obstacle != NULL) {
         return sql_error_set(alter->binder->error, "55000", "column \"%s\" of relation \"%s\" %s",
-                             column->name, alter->table->name, obstacle);
+                             column->name, alter->table->object.name, obstacle);
     }
     column->generation = alter->action->column.generation;
     BIND_APPEND(alter->binder, alter->out->sequences, alter->out->sequence_count, sequence);
@@ -138,7 +139,7 @@ static enum status set_null(struct alter *alter) {
     if (column->generation == AST_DEFAULTED || column->generation == AST_STORED) return STATUS_OK;
     return sql_error_set(alter->binder->error, SQLSTATE_SYNTAX_ERROR,
                          "column \"%s\" of relation \"%s\" is an identity column", column->name,
-                         alter->table->name);
+                         alter->table->object.name);
 }
 
 enum status sql_bind_conversion(struct sql_build *build, const struct sql_table *table,
@@ -244,9 +245,9 @@ static enum status rename_column(struct alter *alter) {
     if (sql_table_find_column(table, alter->action->new_name) >= 0) {
         return sql_error_set(alter->binder->error, SQLSTATE_DUPLICATE_COLUMN,
                              "column \"%s\" of relation \"%s\" already exists",
-                             alter->action->new_name, table->name);
+                             alter->action->new_name, table->object.name);
     }
-    struct sql_texts texts = sql_table_texts(alter->binder->arena, table);
+    struct sql_texts texts = sql_object_texts(alter->binder->arena, &table->object);
     for (size_t i = 0; i < texts.count; i++)
         if (texts.items[i].form == SQL_TEXT_RULE) TRY(rename_in(alter, texts.items[i].text));
     alter->columns[place].name = alter->action->new_name;

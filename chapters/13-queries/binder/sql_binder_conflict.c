@@ -123,7 +123,7 @@ static enum status by_constraint(struct binder *binder, const struct ast_conflic
     }
     return sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
                          "constraint \"%s\" for table \"%s\" does not exist", conflict->constraint,
-                         table->name);
+                         table->object.name);
 }
 
 static enum status by_any(struct binder *binder, const struct ast_conflict *conflict,
@@ -162,7 +162,7 @@ enum status bind_conflict(struct binder *binder, const struct ast_conflict *conf
     if (conflict->target.count > 0) {
         TRY(by_target(binder, conflict, table, out));
     } else if (conflict->constraint != NULL) {
-        bind_require(binder, table, SQL_PRIVILEGE_SELECT);
+        bind_require(binder, &table->object, SQL_PRIVILEGE_SELECT);
         TRY(by_constraint(binder, conflict, table, out));
     } else {
         TRY(by_any(binder, conflict, table, out));

@@ -61,7 +61,7 @@ static enum status bind_table_out(struct binder *binder, const struct sql_table 
 static struct bound_relation received(struct binder *binder, const struct sql_table *table,
                                       const uint32_t *columns, uint32_t count) {
     struct bound_relation relation = {
-        .kind = BOUND_RECEIVED, .name = table->name, .column_count = count};
+        .kind = BOUND_RECEIVED, .name = table->object.name, .column_count = count};
     struct bound_column *bound = ARENA_ARRAY(binder->arena, struct bound_column, count + 1);
     for (uint32_t i = 0; i < count; i++) {
         const struct sql_table_column *column = &table->columns[columns[i]];
@@ -109,13 +109,14 @@ enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
     struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
     relation.position = 0; /* PostgreSQL does not say where */
     TRY(bind_table(binder, &relation, &table));
-    if (table->kind != AST_TABLE) {
+    if (table->object.kind != AST_TABLE) {
         (void)sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot copy %s %s \"%s\"",
-                            copy->from ? "to" : "from", sql_kind(table->kind)->name, table->name);
+                            copy->from ? "to" : "from", sql_kind(table->object.kind)->name,
+                            table->object.name);
         if (!copy->from) sql_error_hint(binder->error, "Try the COPY (SELECT ...) TO variant.");
         return STATUS_INVALID;
     }
-    bind_require(binder, table, copy->from ? SQL_PRIVILEGE_INSERT : SQL_PRIVILEGE_SELECT);
+    bind_require(binder, &table->object, copy->from ? SQL_PRIVILEGE_INSERT : SQL_PRIVILEGE_SELECT);
     TRY(copied_columns(binder, &copy->columns, table, &columns, &count));
     for (size_t i = 0; i < copy->option_count; i++) { /* FORCE_QUOTE (a, b) */
         const struct ast_names *names = &copy->options[i].names;

@@ -245,7 +245,7 @@ enum status bind_insert(struct binder *binder, const struct ast_insert *insert,
     struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
     struct insert_map map = {.overriding = insert->overriding};
     TRY(bind_written_table(binder, &insert->relation, &map.table));
-    bind_require(binder, map.table, SQL_PRIVILEGE_INSERT);
+    bind_require(binder, &map.table->object, SQL_PRIVILEGE_INSERT);
     bind_effects_of_write(binder, map.table, SQL_ON_INSERT);
     TRY(map_columns(binder, insert, &map));
     const struct ast_select *source = insert->source;
@@ -331,7 +331,7 @@ enum status bind_assignments(struct binder *binder, const struct sql_table *tabl
                              const struct ast_assignments *assignments,
                              struct bound_assignments *out) {
     struct sql_expr **row = NULL;
-    bind_require(binder, table, SQL_PRIVILEGE_UPDATE);
+    bind_require(binder, &table->object, SQL_PRIVILEGE_UPDATE);
     bind_effects_of_write(binder, table, SQL_ON_UPDATE);
     out->items = ARENA_ARRAY(binder->arena, struct sql_plan_assignment,
                              assignments->count + table->column_count);
@@ -384,7 +384,7 @@ enum status bind_delete(struct binder *binder, const struct ast_delete *delete_,
     enum status status = bind_rows_of(binder, &delete_->relation, delete_->alias, delete_->from,
                                       delete_->from_count, delete_->where, &(*out)->table);
     if (status == STATUS_OK) {
-        bind_require(binder, (*out)->table, SQL_PRIVILEGE_DELETE);
+        bind_require(binder, &(*out)->table->object, SQL_PRIVILEGE_DELETE);
         bind_effects_of_write(binder, (*out)->table, SQL_ON_DELETE);
         status = bind_returning(binder, delete_->returning, delete_->returning_count);
     }

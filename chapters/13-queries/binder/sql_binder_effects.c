@@ -96,7 +96,8 @@ void bind_effects_of_write(struct binder *binder, const struct sql_table *table,
     for (uint32_t i = 0; i < table->trigger_count; i++) {
         const TriggerDescriptor *trigger = table->triggers[i];
         if (trigger->enabled[0] == 'D' || !(trigger->events & event)) continue;
-        const RoutineDescriptor *routine = sql_table_routine(table, trigger->function_id);
+        const RoutineDescriptor *routine =
+            sql_object_find_routine(&table->object, trigger->function_id);
         enum sql_effects level =
             routine ? prove(binder, routine, table, trigger) : SQL_EFFECTS_NONE;
         binder->calls_volatile_routine |= level == SQL_EFFECTS_INTERLEAVED;

@@ -75,7 +75,7 @@ static void consider_block(struct search *search, const struct ast_expr *name,
     for (uint32_t j = 0; block->target != NULL && j < block->target->column_count; j++) {
         const struct sql_table_column *column = &block->target->columns[j];
         if (sql_column_is_visible(column))
-            consider(search, name, block->target->name, column->name);
+            consider(search, name, block->target->object.name, column->name);
     }
 }
 

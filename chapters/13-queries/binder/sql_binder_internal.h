@@ -123,7 +123,7 @@ struct bound_relation bound_subquery_relation(struct binder *binder,
 enum status bind_view(struct binder *binder, const struct sql_table *view, const char *alias,
                       struct bound_relation *out) MUST_CHECK;
 /* Notes that the statement needs these privileges. */
-void bind_require(struct binder *binder, const struct sql_table *table, uint32_t privileges);
+void bind_require(struct binder *binder, const struct sql_object *object, uint32_t privileges);
 /* 42P01 if there is none. */
 enum status bind_table(struct binder *binder, const struct ast_relation *relation,
                        const struct sql_table **out) MUST_CHECK;
@@ -174,7 +174,7 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
 
 /* Builds a call of a stored function that fits it. Without a descriptor, it is a table's copy. */
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
-                              const struct sql_table *descriptor, struct sql_expr **args,
+                              const struct sql_stored_function *descriptor, struct sql_expr **args,
                               struct sql_expr **out) MUST_CHECK;
 /* What a call of a stored function points to. */
 struct stored_function {
@@ -212,7 +212,7 @@ enum status bind_find_call(struct binder *binder, const struct ast_expr *call, c
 /* What a call means. Without a routine it is built-in, or there is no such function. */
 struct call_choice {
     const RoutineDescriptor *routine;
-    const struct sql_table *descriptor; /* NULL for a table's copy */
+    const struct sql_stored_function *descriptor; /* NULL for a table's copy */
     bool is_ambiguous;
 };
 /* The choice for a call that is not pinned. */

@@ -53,12 +53,12 @@ static enum status lock_relation(struct binder *binder, const struct ast_lock *l
     if (select->relations[relation].kind != BOUND_TABLE)
         return refuse(binder, lock, "of a subquery is not supported");
     const struct sql_table *table = select->relations[relation].table;
-    if (table->kind == AST_MATERIALIZED_VIEW || table->kind == AST_SEQUENCE)
+    if (table->object.kind == AST_MATERIALIZED_VIEW || table->object.kind == AST_SEQUENCE)
         return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
-                             "cannot lock rows in %s \"%s\"", sql_kind(table->kind)->name,
-                             table->name);
-    bind_require(binder, table, SQL_PRIVILEGE_UPDATE);
-    if (table->id >= SQL_SYSTEM_TABLES) return STATUS_OK; /* computed rows have no locks */
+                             "cannot lock rows in %s \"%s\"", sql_kind(table->object.kind)->name,
+                             table->object.name);
+    bind_require(binder, &table->object, SQL_PRIVILEGE_UPDATE);
+    if (table->object.id >= SQL_SYSTEM_TABLES) return STATUS_OK; /* computed rows have no locks */
     for (uint32_t i = 0; i < select->lock_count; i++) {
         struct bound_lock *known = &select->locks[i];
         if (known->relation != relation) continue;

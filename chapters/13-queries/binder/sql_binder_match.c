@@ -65,7 +65,7 @@ static bool same_relation(const struct match *match, const struct bound_relation
                           const struct bound_relation *b) {
     if (a->kind != b->kind || a->column_count != b->column_count || a->last_rows != b->last_rows)
         return false;
-    if (a->kind == BOUND_TABLE) return a->table->id == b->table->id;
+    if (a->kind == BOUND_TABLE) return a->table->object.id == b->table->object.id;
     if (a->kind == BOUND_SUBQUERY) return same_query(match, a->subquery, b->subquery);
     if (a->kind == BOUND_SET) return same_set(match, a->set, b->set);
     if (a->kind == BOUND_FUNCTION)

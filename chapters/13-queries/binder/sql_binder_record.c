@@ -45,8 +45,8 @@ static enum status fields_of_table(struct binder *binder, const struct ast_expr 
         .schema = base->type->schema, .name = base->type->name, .position = base->type->position};
     const struct sql_table *table;
     TRY(bind_table(binder, &name, &table));
-    sql_build_mention(binder->build,
-                      (struct sql_mention){SQL_MENTION_NAME, name.position, .id = table->id});
+    sql_build_mention(binder->build, (struct sql_mention){SQL_MENTION_NAME, name.position,
+                                                          .id = table->object.id});
     for (uint32_t i = 0; i < table->column_count; i++) {
         const struct sql_table_column *column = &table->columns[i];
         struct bound_column field = {

@@ -7,11 +7,11 @@ static enum status find_parent(struct binder *binder, const struct ast_relation 
     struct ast_relation unplaced = *name;
     unplaced.position = 0;
     *out = table;
-    bool itself = strcmp(name->name, table->name) == 0 &&
-                  (name->schema == NULL || strcmp(name->schema, table->schema) == 0);
+    bool itself = strcmp(name->name, table->object.name) == 0 &&
+                  (name->schema == NULL || strcmp(name->schema, table->object.schema) == 0);
     if (itself) return STATUS_OK;
     TRY(bind_table(binder, &unplaced, out));
-    if ((*out)->kind == AST_TABLE) return STATUS_OK;
+    if ((*out)->object.kind == AST_TABLE) return STATUS_OK;
     return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
                          "referenced relation \"%s\" is not a table", name->name);
 }
@@ -40,7 +40,8 @@ static enum status take_primary_key(struct binder *binder, const struct sql_tabl
     }
     if (primary == NULL) {
         return sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
-                             "there is no primary key for referenced table \"%s\"", parent->name);
+                             "there is no primary key for referenced table \"%s\"",
+                             parent->object.name);
     }
     *count = primary->column_count;
     for (uint32_t i = 0; i < primary->column_count; i++)
@@ -71,7 +72,7 @@ static const char *choose_name(struct binder *binder, const struct sql_table *ta
     for (size_t i = 1; i < constraint->columns.count; i++)
         columns = arena_printf(binder->arena, "%s_%s", columns, constraint->columns.items[i]);
     for (unsigned pass = 1;; pass++) {
-        const char *name = bind_object_name(binder, table->name, columns, label);
+        const char *name = bind_object_name(binder, table->object.name, columns, label);
         if (sql_table_find_foreign_key(table, name) < 0) return name;
         label = arena_printf(binder->arena, "fkey%u", pass);
     }
@@ -128,7 +129,7 @@ static enum status match_columns(struct binder *binder, const struct ast_constra
         return sql_error_set(binder->error, "42830",
                              "there is no unique constraint matching given keys for referenced "
                              "table \"%s\"",
-                             parent->name);
+                             parent->object.name);
     }
     if (count != parent_count) {
         return sql_error_set(binder->error, "42830",
@@ -157,11 +158,11 @@ enum status bind_foreign_key(struct binder *binder, const struct ast_constraint 
                                   .on_delete = constraint->on_delete,
                                   .deferrable = constraint->deferrable,
                                   .deferred = constraint->deferred,
-                                  .not_valid = constraint->not_valid && table->id != 0};
+                                  .not_valid = constraint->not_valid && table->object.id != 0};
     TRY(find_parent(binder, &constraint->references, table, &parent));
     if (key.name == NULL) key.name = choose_name(binder, table, constraint);
     TRY(match_columns(binder, constraint, table, parent, &key));
-    key.parent_id = parent->id;
+    key.parent_id = parent->object.id;
     struct sql_foreign_key *keys =
         ARENA_ARRAY(binder->arena, struct sql_foreign_key, table->foreign_key_count + 1);
     for (uint32_t i = 0; i < table->foreign_key_count; i++)

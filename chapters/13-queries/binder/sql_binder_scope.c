@@ -16,13 +16,13 @@ struct bound_relation bound_table_relation(struct binder *binder, const struct s
     for (uint32_t i = 0; i < table->column_count; i++) {
         columns[i] = (struct bound_column){.name = table->columns[i].name,
                                            .type = table->columns[i].type,
-                                           .table_id = table->id,
+                                           .table_id = table->object.id,
                                            .column_id = table->columns[i].id,
                                            .collation = table->columns[i].collation,
                                            .domain = table->columns[i].domain};
     }
     return (struct bound_relation){.kind = BOUND_TABLE,
-                                   .name = alias != NULL ? alias : table->name,
+                                   .name = alias != NULL ? alias : table->object.name,
                                    .table = table,
                                    .columns = columns,
                                    .column_count = table->column_count};
@@ -112,9 +112,9 @@ static const struct bound_relation *relation_at(const struct binder *binder, uin
  * alias. */
 static bool names_conflict(const struct bound_relation *a, const struct bound_relation *b) {
     if (strcmp(a->name, b->name) != 0) return false;
-    bool plain = a->kind == BOUND_TABLE && b->kind == BOUND_TABLE && a->name == a->table->name &&
-                 b->name == b->table->name;
-    return !plain || a->table->id == b->table->id;
+    bool plain = a->kind == BOUND_TABLE && b->kind == BOUND_TABLE &&
+                 a->name == a->table->object.name && b->name == b->table->object.name;
+    return !plain || a->table->object.id == b->table->object.id;
 }
 
 void scope_set_reach(struct binder *binder, const struct scope *scope, enum bound_reach reach) {
@@ -202,16 +202,19 @@ static void note_qualified(struct binder *binder, const struct ast_expr *name) {
 
 enum status bind_table(struct binder *binder, const struct ast_relation *relation,
                        const struct sql_table **out) {
+    const struct sql_object *found;
     enum status status = binder->catalog->find_table(binder->catalog->context, relation->schema,
-                                                     relation->name, out, binder->error);
-    if (status == STATUS_OK && !sql_is_relation(*out)) status = STATUS_NOT_FOUND;
+                                                     relation->name, &found, binder->error);
+    if (status == STATUS_OK && !sql_is_relation(found)) status = STATUS_NOT_FOUND;
     if (status == STATUS_OK) {
+        *out = sql_object_table(found);
         struct sql_expansions *expansions = binder->build->expansions;
         if (expansions == NULL) return STATUS_OK;
-        BIND_APPEND(binder, expansions->tables, expansions->table_count, (*out)->id);
+        BIND_APPEND(binder, expansions->tables, expansions->table_count, (*out)->object.id);
         if (relation->schema == NULL)
             note(binder, relation->position, 0,
-                 arena_printf(binder->arena, "%s.", sql_quote_name(binder->arena, (*out)->schema)));
+                 arena_printf(binder->arena, "%s.",
+                              sql_quote_name(binder->arena, (*out)->object.schema)));
         return STATUS_OK;
     }
     if (status != STATUS_NOT_FOUND) {
@@ -230,12 +233,12 @@ enum status bind_table(struct binder *binder, const struct ast_relation *relatio
 enum status bind_written_table(struct binder *binder, const struct ast_relation *relation,
                                const struct sql_table **out) {
     TRY(bind_table(binder, relation, out));
-    if ((*out)->kind == AST_TABLE) return STATUS_OK;
-    if ((*out)->kind == AST_VIEW)
+    if ((*out)->object.kind == AST_TABLE) return STATUS_OK;
+    if ((*out)->object.kind == AST_VIEW)
         return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "writing to a view is not supported");
     return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
-                         sql_kind((*out)->kind)->name, relation->name);
+                         sql_kind((*out)->object.kind)->name, relation->name);
 }
 
 enum status bind_target_column(struct binder *binder, const struct sql_table *table,
@@ -244,7 +247,7 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
     if (index < 0) {
         return sql_error_set_at(binder->error, position, SQLSTATE_UNDEFINED_COLUMN,
                                 "column \"%s\" of relation \"%s\" does not exist", name,
-                                table->name);
+                                table->object.name);
     }
     *out = (uint32_t)index;
     return STATUS_OK;
@@ -254,8 +257,9 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
 static bool is_named(const struct bound_relation *relation, const char *schema,
                      const char *qualifier) {
     if (schema == NULL) return strcmp(relation->name, qualifier) == 0;
-    return relation->kind == BOUND_TABLE && relation->name == relation->table->name &&
-           strcmp(relation->table->schema, schema) == 0 && strcmp(relation->name, qualifier) == 0;
+    return relation->kind == BOUND_TABLE && relation->name == relation->table->object.name &&
+           strcmp(relation->table->object.schema, schema) == 0 &&
+           strcmp(relation->name, qualifier) == 0;
 }
 
 static enum status invalid_reference(struct binder *binder, const struct ast_expr *name,
@@ -283,11 +287,12 @@ static enum status missing_relation(struct binder *binder, const struct ast_expr
             if (is_named(relation, name->schema, name->table)) {
                 return invalid_reference(binder, name, NULL);
             }
-            if (relation->kind == BOUND_TABLE && strcmp(relation->table->name, name->table) == 0) {
+            if (relation->kind == BOUND_TABLE &&
+                strcmp(relation->table->object.name, name->table) == 0) {
                 return invalid_reference(binder, name, relation->name);
             }
         }
-        if (block->target != NULL && strcmp(block->target->name, name->table) == 0) {
+        if (block->target != NULL && strcmp(block->target->object.name, name->table) == 0) {
             return invalid_reference(binder, name, NULL);
         }
     }
@@ -323,7 +328,8 @@ struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_col
     }
     const struct bound_relation *relation = relation_at(binder, column->relation);
     const struct bound_column *bound = &relation->columns[column->index];
-    if (relation->kind == BOUND_TABLE) bind_require(binder, relation->table, SQL_PRIVILEGE_SELECT);
+    if (relation->kind == BOUND_TABLE)
+        bind_require(binder, &relation->table->object, SQL_PRIVILEGE_SELECT);
     struct sql_expr *expr = sql_build_column(binder->build, column->relation, column->index,
                                              bound->type, bound->name, position);
     expr->collation = (uint16_t)bound->collation;
@@ -354,7 +360,7 @@ static enum status bind_tableoid(struct binder *binder, uint32_t number, int pos
                                  struct sql_expr **out) {
     const struct sql_table *table = relation_at(binder, number)->table;
     struct scope_column key = {.relation = number, .index = table->key[0]};
-    struct sql_datum oid = sql_datum_int(SQL_OID, sql_table_oid(table->id));
+    struct sql_datum oid = sql_datum_int(SQL_OID, sql_table_oid(table->object.id));
     struct sql_expr *value = sql_build_const(binder->build, oid, position);
     struct sql_expr *met = NULL;
     TRY(sql_build_test(binder->build, SQL_EXPR_IS_NULL, true, false,
@@ -369,7 +375,7 @@ static bool is_tableoid(struct binder *binder, const struct ast_expr *name, uint
 static bool is_xmin(struct binder *binder, const struct ast_expr *name, uint32_t number) {
     const struct bound_relation *relation = relation_at(binder, number);
     return strcmp(name->name, "xmin") == 0 && relation->kind == BOUND_TABLE &&
-           relation->table->id >= SQL_SYSTEM_TABLES;
+           relation->table->object.id >= SQL_SYSTEM_TABLES;
 }
 
 static enum status missing_column(struct binder *binder, const struct ast_expr *name) {

@@ -204,16 +204,18 @@ static enum status find_result_table(struct binder *binder, uint64_t id,
                                      const struct sql_table **out) {
     const struct sql_objects *objects = binder->build->objects;
     const struct sql_catalog *catalog = binder->catalog;
-    const struct sql_table *named;
-    enum status status = objects->find_by_id(objects->context, id, out, binder->error);
+    const struct sql_object *found, *named;
+    enum status status = objects->find_by_id(objects->context, id, &found, binder->error);
     if (status == STATUS_NOT_FOUND) /* it was dropped, and the function with it */
         return sql_error_set(binder->error, SQLSTATE_UNDEFINED_FUNCTION,
                              "the function's result type no longer exists");
-    if (status != STATUS_OK || !catalog) return status;
+    TRY(status);
+    *out = sql_object_table(found);
+    if (!catalog) return STATUS_OK;
     /* A schema change binds views against a substitute, which it supplies by name. */
-    status =
-        catalog->find_table(catalog->context, (*out)->schema, (*out)->name, &named, binder->error);
-    if (status == STATUS_OK && named->id == id) *out = named;
+    status = catalog->find_table(catalog->context, (*out)->object.schema, (*out)->object.name,
+                                 &named, binder->error);
+    if (status == STATUS_OK && named->id == id) *out = sql_object_table(named);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -233,9 +235,10 @@ static void add_column(struct binder *binder, struct stored_function *stored,
 /* A stored text depends on the table, and its meaning on the IDs of the columns that it uses. */
 static enum status add_table_columns(struct binder *binder, struct stored_function *stored) {
     struct sql_expansions *expansions = binder->build->expansions;
-    const struct sql_table *table;
+    const struct sql_table *table = NULL;
     TRY(find_result_table(binder, stored->routine.result_table, &table));
-    if (expansions) BIND_APPEND(binder, expansions->tables, expansions->table_count, table->id);
+    if (expansions)
+        BIND_APPEND(binder, expansions->tables, expansions->table_count, table->object.id);
     struct bound_relation relation = bound_table_relation(binder, table, NULL);
     for (uint32_t i = 0; i < table->column_count; i++) {
         struct bound_column column = relation.columns[i];

@@ -10,26 +10,26 @@
  * their types matter. */
 struct text_variables {
     struct sql_variables base;
-    const struct sql_table *table;
+    const struct sql_object *object;
     struct arena *arena;
 };
 
-static bool is_record(const struct sql_table *table, const char *name) {
-    return table->kind == AST_TABLE && name &&
+static bool is_record(const struct sql_object *object, const char *name) {
+    return object->kind == AST_TABLE && name &&
            (strcmp(name, "new") == 0 || strcmp(name, "old") == 0);
 }
 
-static enum sql_type variable_type(struct sql_build *build, const struct sql_table *table,
+static enum sql_type variable_type(struct sql_build *build, const struct sql_object *object,
                                    const struct ast_expr *name, uint32_t *domain) {
     bool numbered = name->kind == AST_PARAM;
-    if (!table->function) {
-        if (numbered || !is_record(table, name->table)) return SQL_UNKNOWN;
-        const struct sql_table_column *column =
-            sql_table_public_column(table, (uint32_t)strtoul(name->name, NULL, 10));
+    if (!sql_object_routine(object)) {
+        if (numbered || !is_record(object, name->table)) return SQL_UNKNOWN;
+        const struct sql_table_column *column = sql_table_public_column(
+            sql_object_table(object), (uint32_t)strtoul(name->name, NULL, 10));
         if (column) *domain = column->domain;
         return column ? column->type.type : SQL_BOOL;
     }
-    const RoutineDescriptor *routine = table->function;
+    const RoutineDescriptor *routine = sql_object_routine(object);
     bool qualified = !numbered && name->table;
     if (qualified && strcmp(name->table, routine->name) != 0) return SQL_UNKNOWN;
     for (size_t i = 0; i < routine->n_args; i++) {
@@ -38,7 +38,7 @@ static enum sql_type variable_type(struct sql_build *build, const struct sql_tab
             continue;
         if (qualified)
             sql_build_mention(build, (struct sql_mention){SQL_MENTION_LABEL, name->position,
-                                                          .id = table->id,
+                                                          .id = object->id,
                                                           .value.integer = (int64_t)i + 1});
         *domain = routine->args[i]->domain_oid;
         return sql_routine_type(routine->args[i]->type_oid);
@@ -51,7 +51,7 @@ static enum status bind_variable(struct sql_variables *variables, struct sql_bui
                                  struct sql_error *error) {
     uint32_t domain = 0;
     enum sql_type type =
-        variable_type(build, ((struct text_variables *)variables)->table, name, &domain);
+        variable_type(build, ((struct text_variables *)variables)->object, name, &domain);
     if (type == SQL_UNKNOWN) return STATUS_NOT_FOUND;
     TRY(sql_build_implicit(build, sql_build_null(build, name->position), type, out, error));
     (*out)->domain = domain;
@@ -60,8 +60,8 @@ static enum status bind_variable(struct sql_variables *variables, struct sql_bui
 
 static bool list_fields(struct sql_variables *base, const char *name, struct ast_names *out) {
     const struct text_variables *variables = (struct text_variables *)base;
-    const struct sql_table *table = variables->table;
-    if (!is_record(table, name)) return false;
+    if (!is_record(variables->object, name)) return false;
+    const struct sql_table *table = sql_object_table(variables->object);
     *out = (struct ast_names){.items =
                                   ARENA_ARRAY(variables->arena, const char *, table->column_count)};
     for (uint32_t i = 0; i < table->column_count && sql_column_is_visible(&table->columns[i]); i++)
@@ -88,12 +88,13 @@ static enum status bind_stored_query(struct binder *binder, const struct sql_tab
 }
 
 enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
-                            const struct sql_table *table, const struct sql_text *text,
+                            const struct sql_object *object, const struct sql_text *text,
                             struct sql_error *error) {
     struct text_variables variables = {
-        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, table->function},
-        table,
+        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, sql_object_routine(object)},
+        object,
         build->arena};
+    const struct sql_table *table = SQL_PARTS(object);
     struct sql_build own = *build;
     struct binder binder = {.build = &own,
                             .arena = own.arena,

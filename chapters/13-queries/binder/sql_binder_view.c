@@ -44,7 +44,7 @@ enum status bind_view(struct binder *binder, const struct sql_table *view, const
         count--;
     /* TABLE t, and t has more now */
     if (query->visible_count > count) query->visible_count = count;
-    *out = bound_subquery_relation(binder, query, alias != NULL ? alias : view->name);
+    *out = bound_subquery_relation(binder, query, alias != NULL ? alias : view->object.name);
     struct bound_column *columns =
         arena_dup(binder->arena, out->columns, sizeof(*columns) * out->column_count);
     for (uint32_t i = 0; i < out->column_count; i++)

@@ -26,7 +26,7 @@ enum status sql_bind_declared_type(struct sql_build *build, const struct ast_typ
  * has set the name. Fails with 42804 for an invalid base type, and with 0A000 if
  * the domain uses another domain. */
 enum status sql_bind_domain(struct sql_build *build, const struct ast_create_table *create,
-                            struct sql_table *domain, struct sql_error *error) MUST_CHECK;
+                            struct sql_domain *domain, struct sql_error *error) MUST_CHECK;
 /* A parameter declared with a domain gets the base type, and is checked where it is used. */
 enum status sql_bind_param_domains(struct sql_build *build, struct sql_error *error) MUST_CHECK;
 

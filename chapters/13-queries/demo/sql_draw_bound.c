@@ -95,7 +95,7 @@ static void draw_relations(const struct bound_select *block, unsigned depth, str
         sql_draw_begin(out, depth);
         buf_printf(out, "from %s", relation->name);
         if (relation->kind == BOUND_TABLE)
-            buf_printf(out, ", table %llu\n", (unsigned long long)relation->table->id);
+            buf_printf(out, ", table %llu\n", (unsigned long long)relation->table->object.id);
         else
             buf_append_byte(out, '\n');
         if (relation->kind == BOUND_SUBQUERY) draw_block(relation->subquery, depth + 1, out);
@@ -192,7 +192,7 @@ void sql_draw_bound(const struct bound_statement *statement, struct buf *out) {
         draw_block(statement->select, 0, out);
         break;
     case AST_INSERT:
-        buf_printf(out, "into %s\n", statement->insert->table->name);
+        buf_printf(out, "into %s\n", statement->insert->table->object.name);
         draw_block(statement->insert->source, 0, out);
         break;
     case AST_UPDATE:

@@ -6,13 +6,13 @@
 #include "sql_parser.h"
 
 static enum status find_table(void *context, const char *schema, const char *name,
-                              const struct sql_table **out, struct sql_error *error) {
+                              const struct sql_object **out, struct sql_error *error) {
     const struct sql_memory_catalog *catalog = context;
     (void)error;
     if (schema && strcmp(schema, "public") != 0) return STATUS_NOT_FOUND;
     for (size_t i = 0; i < catalog->count; i++) {
-        if (strcmp(catalog->tables[i]->name, name) != 0) continue;
-        *out = catalog->tables[i];
+        if (strcmp(catalog->tables[i]->object.name, name) != 0) continue;
+        *out = &catalog->tables[i]->object;
         return STATUS_OK;
     }
     return STATUS_NOT_FOUND;
@@ -29,7 +29,7 @@ void sql_memory_catalog_deinit(struct sql_memory_catalog *catalog) {
 }
 
 static void add_table(struct sql_memory_catalog *catalog, struct sql_table *table) {
-    table->id = catalog->count + 1;
+    table->object.id = catalog->count + 1;
     MEM_GROW(catalog->tables, catalog->count, catalog->capacity);
     catalog->tables[catalog->count++] = table;
 }
@@ -44,14 +44,14 @@ static void add_index(struct sql_memory_catalog *catalog, const struct sql_table
     indexes[changed->index_count] = *index;
     indexes[changed->index_count++].id = changed->next_index_id++;
     changed->indexes = indexes;
-    catalog->tables[table->id - 1] = changed;
+    catalog->tables[table->object.id - 1] = changed;
 }
 
 static enum status create(struct sql_memory_catalog *catalog, const struct ast_statement *statement,
                           struct sql_error *error) {
     struct sql_build build = {.arena = &catalog->arena};
     struct bound_statement *bound;
-    const struct sql_table *present;
+    const struct sql_object *present;
     if (statement->kind != AST_CREATE_TABLE && statement->kind != AST_CREATE_INDEX)
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "only CREATE changes a catalog in memory");
@@ -61,10 +61,10 @@ static enum status create(struct sql_memory_catalog *catalog, const struct ast_s
         return STATUS_OK;
     }
     struct sql_table *table = bound->create_table->table;
-    if (find_table(catalog, NULL, table->name, &present, error) == STATUS_OK) {
+    if (find_table(catalog, NULL, table->object.name, &present, error) == STATUS_OK) {
         if (bound->create_table->if_not_exists) return STATUS_OK;
         return sql_error_set_at(error, bound->create_table->position, SQLSTATE_DUPLICATE_TABLE,
-                                "relation \"%s\" already exists", table->name);
+                                "relation \"%s\" already exists", table->object.name);
     }
     add_table(catalog, table);
     return STATUS_OK;

@@ -55,12 +55,13 @@ static void print_scan_name(const struct sql_plan_scan *scan, struct buf *out) {
     if (scan->bounds.search_count > 0) buf_append_string(out, "Inverted ");
     if (!rows || reads_part(scan) || scan->reverse) {
         buf_printf(out, "Index%s Scan%s using %s", scan->index_only ? " Only" : "",
-                   scan->reverse ? " Backward" : "", name != NULL ? name : scan->table->name);
+                   scan->reverse ? " Backward" : "",
+                   name != NULL ? name : scan->table->object.name);
     } else {
         buf_append_string(out, "Seq Scan");
     }
-    buf_printf(out, " on %s", scan->table->name);
-    if (strcmp(scan->name, scan->table->name) != 0) buf_printf(out, " %s", scan->name);
+    buf_printf(out, " on %s", scan->table->object.name);
+    if (strcmp(scan->name, scan->table->object.name) != 0) buf_printf(out, " %s", scan->name);
 }
 
 static const char *const join_names[] = {
@@ -137,7 +138,7 @@ static void print_node_name(const struct sql_plan *plan, struct buf *out) {
     case SQL_PLAN_INSERT:
     case SQL_PLAN_UPDATE:
     case SQL_PLAN_DELETE:
-        buf_printf(out, "%s on %s", name, plan->write.table->name);
+        buf_printf(out, "%s on %s", name, plan->write.table->object.name);
         return;
     case SQL_PLAN_INTERSECT:
     case SQL_PLAN_EXCEPT:

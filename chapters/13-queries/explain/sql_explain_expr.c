@@ -287,7 +287,7 @@ static void print_domain_cast(const struct sql_expr *expr, const struct explain_
     print_operand(expr, 0, scope, out);
     buf_append_string(out, bare ? "::" : ")::");
     sql_put_qualified(out, expr->call.domain->schema, expr->call.domain->name);
-    if (expr->type != expr->call.domain->domain->columns->type.type) buf_append_string(out, "[]");
+    if (expr->type != expr->call.domain->domain->value.type.type) buf_append_string(out, "[]");
 }
 
 static void print_case(const struct sql_expr *expr, const struct explain_scope *scope,

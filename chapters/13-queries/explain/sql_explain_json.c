@@ -92,8 +92,8 @@ static const char *join_type(const char *name) {
 }
 
 static void put_table(struct writer *writer, const struct sql_table *table, const char *alias) {
-    put_text(writer, "Relation Name", table->name);
-    if (writer->options.verbose) put_text(writer, "Schema", table->schema);
+    put_text(writer, "Relation Name", table->object.name);
+    if (writer->options.verbose) put_text(writer, "Schema", table->object.schema);
     put_text(writer, "Alias", alias);
 }
 
@@ -104,11 +104,11 @@ static void put_subject(struct writer *writer, const struct explain_node *node) 
         if (strncmp(node->name, "Seq", 3) != 0) {
             put_text(writer, "Scan Direction", scan->reverse ? "Backward" : "Forward");
             put_text(writer, "Index Name",
-                     scan->index->name ? scan->index->name : scan->table->name);
+                     scan->index->name ? scan->index->name : scan->table->object.name);
         }
         put_table(writer, scan->table, scan->name);
     } else if (sql_plan_writes(plan->kind)) {
-        put_table(writer, plan->write.table, plan->write.table->name);
+        put_table(writer, plan->write.table, plan->write.table->object.name);
     } else if (plan->kind == SQL_PLAN_SHARED && plan->shared.name) {
         put_text(writer, "CTE Name", plan->shared.name);
     } else if (plan->kind == SQL_PLAN_ROWS && plan->functions.calls[0]->kind == SQL_EXPR_CALL) {

@@ -207,7 +207,7 @@ static bool may_skip_nulls(const struct planner *planner, struct access *access)
         return false;
     if (sql_spans_may_widen(access->index, bounds)) return false;
     const struct sql_expr *indexed = access->indexed[bounds->equal_count];
-    bool stored = planner->select->relations[access->relation].table->id < SQL_SYSTEM_TABLES;
+    bool stored = planner->select->relations[access->relation].table->object.id < SQL_SYSTEM_TABLES;
     bool nullable = stored && access->index->id != SQL_PRIMARY_INDEX_ID;
     for (uint32_t i = 0; nullable && i < planner->conjunct_count; i++) {
         const struct sql_expr *expr = planner->conjuncts[i].expr;
@@ -262,7 +262,7 @@ static struct candidate candidate_of(struct planner *planner, uint32_t relation,
 
 /* The switches leave alone the system tables, whose indexes are their only fast path. */
 static bool may_use(const struct planner *planner, uint32_t relation, enum sql_switch way) {
-    return planner->select->relations[relation].table->id >= SQL_SYSTEM_TABLES ||
+    return planner->select->relations[relation].table->object.id >= SQL_SYSTEM_TABLES ||
            planner_may(planner, way);
 }
 
@@ -390,7 +390,8 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     planner->needed[relation] = best.access.needed;
     scan_columns(planner, relation, &out);
     /* A sequence changes outside of transactions, even by the reader's own nextval. */
-    out.plan->scan.loose = (planner->loose >> relation & 1) != 0 || table->kind == AST_SEQUENCE;
+    out.plan->scan.loose =
+        (planner->loose >> relation & 1) != 0 || table->object.kind == AST_SEQUENCE;
     if ((for_write && best.access.index != &table->indexes[0]) || best.access.bounds.search != NULL)
         out.plan->scan.recheck = recheck(planner, &best.access, &out);
     for (uint32_t i = 0; i < planner->conjunct_count; i++)

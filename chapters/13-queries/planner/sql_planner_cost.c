@@ -91,7 +91,7 @@ static bool is_full_scan(const struct sql_plan_scan *scan) {
 
 bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan) {
     bool bounded = !is_full_scan(scan) || scan->bounds.not_null || scan->index->bound_predicate;
-    return bounded && !scan->points && !scan->lookup && scan->table->id < SQL_SYSTEM_TABLES;
+    return bounded && !scan->points && !scan->lookup && scan->table->object.id < SQL_SYSTEM_TABLES;
 }
 
 double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows) {

@@ -165,8 +165,8 @@ static enum status check_span_count(const struct sql_plan_scan *scan, size_t cou
                                     struct sql_error *error) {
     if (count <= SQL_SPANS_MAX) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                         "the conditions on table \"%s\" name more than %d keys", scan->table->name,
-                         SQL_SPANS_MAX);
+                         "the conditions on table \"%s\" name more than %d keys",
+                         scan->table->object.name, SQL_SPANS_MAX);
 }
 
 /* The product of the lists and the ranges. */

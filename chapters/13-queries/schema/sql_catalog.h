@@ -20,9 +20,7 @@
 #define CAIRN_SQL_CATALOG_H
 
 #include "sql_ast.h"
-#include "sql_enum.h"
-#include "sql_kinds.h"
-#include "sql_routine.pb-c.h"
+#include "sql_catalog_object.h"
 
 struct sql_expr;
 struct sql_column_statistics;
@@ -128,59 +126,10 @@ struct sql_index {
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };
 
-/* Privileges (sql_ast_access.h) that one role has given to another. Roles are named by OID. */
-struct sql_grant {
-    uint32_t grantee; /* 0: PUBLIC */
-    uint32_t grantor;
-    uint32_t privileges;
-    uint32_t grantable; /* those held WITH GRANT OPTION */
-};
-
-/* The owner and the access control list of an object. */
-struct sql_acl {
-    uint32_t owner;   /* 0: the administrator */
-    bool is_explicit; /* false: the default privileges apply, and there are no grants */
-    const struct sql_grant *grants;
-    uint32_t grant_count;
-};
-
-/* The copies of other objects in a descriptor, with which it is decoded without the catalog. */
-struct sql_copies {
-    const struct sql_enum *enums; /* enum types and domains (sql_catalog_enum.h) */
-    uint32_t enum_count;
-    RoutineDescriptor **routines; /* stored functions (sql_routine.h) */
-    uint32_t routine_count;
-};
-
-/* NULL if none matches. */
-static inline const struct sql_enum *sql_copies_find_type(const struct sql_copies *copies,
-                                                          struct sql_enum_key key) {
-    return sql_enum_search(copies->enums, copies->enum_count, key);
-}
-
-/* The descriptor of a catalog object of any kind (sql_kinds.h). The kinds share one struct because
- * they share parts: a view and a domain have columns, a domain has checks, and a sequence is read
- * as a table. So the code that caches, renames and drops objects handles each part once. */
+/* A relation: a table, a view, a materialized view or a sequence. A sequence is a table of one row
+ * (sql_sequences.h). */
 struct sql_table {
-    enum ast_relation_kind kind;
-    uint64_t id; /* never reused */
-    uint64_t version;
-    uint64_t database_id; /* 0: the default database */
-    bool unicode;         /* the database's LC_CTYPE is C.UTF-8 rather than C */
-    const char *schema;   /* "public"; of a schema, "" */
-    const char *name;
-    const char *comment; /* NULL: none */
-    struct sql_acl acl;
-    const uint64_t *uses; /* IDs of the objects that a view's query or a domain's default names */
-    uint32_t use_count;
-    struct sql_copies copies;
-
-    /* The definition of an object that is no relation; NULL in the other kinds. */
-    RoutineDescriptor *function;
-    const struct sql_enum *type; /* of an enum type or a domain */
-
-    /* The rest describes a relation, and is zero in other objects, except that a domain has one
-     * column, and checks. A sequence is a table of one row (sql_sequences.h). */
+    struct sql_object object;
     uint64_t storage_id;   /* sql_table_storage */
     uint8_t hash_shards;   /* over how many its rows are spread (sql_shards.h); 0: they are not */
     uint8_t spread_shards; /* the same for rows from a row ID on, set by sql_spreader.h; */
@@ -214,6 +163,27 @@ struct sql_table {
     uint32_t owner_column_id; /* or this column of it. 0: it has no owner */
 };
 
+/* A domain (sql_domain.h). */
+struct sql_domain {
+    struct sql_object object;
+    const struct sql_enum *type; /* what a descriptor that uses it embeds; it has no labels */
+    /* VALUE, as its checks see it: the base type, collation, default and NOT NULL. */
+    struct sql_table_column value;
+    const struct sql_table_check *checks; /* by name */
+    uint32_t check_count;
+};
+
+static inline const struct sql_domain *sql_object_domain(const struct sql_object *object) {
+    assert(object->kind == AST_DOMAIN);
+    return (const struct sql_domain *)object;
+}
+
+/* Returns the definition of an enum type or a domain, and NULL for any other object. */
+static inline const struct sql_enum *sql_object_type(const struct sql_object *object) {
+    if (object->kind == AST_DOMAIN) return sql_object_domain(object)->type;
+    return object->kind == AST_TYPE ? sql_object_enum(object)->type : NULL;
+}
+
 /* Clients know tables by numbers of 32 bits, PostgreSQL's OIDs: from 16384 on 256 for each table,
  * for itself and its indexes. They are the same on every node, for as long as the table is there.
  * What is not stored but belongs to the system (pg_catalog) has ids above SQL_SYSTEM_TABLES, and
@@ -228,39 +198,36 @@ static inline uint64_t sql_table_id(uint32_t oid) {
     return oid > 16384 && oid % 256 == 0 ? (oid - 16384) / 256 : 0;
 }
 
-/* False for a schema, a type and a function, which have descriptors too. */
-static inline bool sql_is_relation(const struct sql_table *table) {
-    return sql_kind(table->kind)->relkind != NULL;
+static inline const struct sql_table *sql_object_table(const struct sql_object *object) {
+    assert(sql_is_relation(object));
+    return (const struct sql_table *)object;
 }
 
-static inline bool sql_has_rows(const struct sql_table *table) {
-    return sql_kind(table->kind)->has_rows;
-}
-
-static inline bool sql_has_row_type(const struct sql_table *table) {
-    return sql_kind(table->kind)->has_row_type;
+/* Returns NULL if the object is not a relation. */
+static inline const struct sql_table *sql_object_relation(const struct sql_object *object) {
+    return sql_is_relation(object) ? sql_object_table(object) : NULL;
 }
 
 /* Is it replaced by its query where a statement reads it? Many system catalogs are, too. */
 static inline bool sql_is_view(const struct sql_table *table) {
-    return table->query && table->kind != AST_MATERIALIZED_VIEW;
-}
-
-/* The schema that the object lies in, or is. */
-static inline const char *sql_object_schema(const struct sql_table *object) {
-    return object->kind == AST_SCHEMA ? object->name : object->schema;
+    return table->query && table->object.kind != AST_MATERIALIZED_VIEW;
 }
 
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
 static inline uint64_t sql_table_storage(const struct sql_table *table) {
-    return table->storage_id != 0 ? table->storage_id : table->id;
+    return table->storage_id != 0 ? table->storage_id : table->object.id;
+}
+
+/* An object that is no relation has no rows, but its fence lies under its ID. */
+static inline uint64_t sql_object_storage(const struct sql_object *object) {
+    return sql_is_relation(object) ? sql_table_storage(sql_object_table(object)) : object->id;
 }
 
 /* The enum type of a column or of its elements; NULL if it has another type. */
 static inline const struct sql_enum *sql_table_enum_of(const struct sql_table *table,
                                                        uint32_t place) {
     struct sql_enum_key key = {.type = sql_type_enum(table->columns[place].type.type)};
-    return key.type ? sql_copies_find_type(&table->copies, key) : NULL;
+    return key.type ? sql_copies_find_type(&table->object.copies, key) : NULL;
 }
 
 static inline bool sql_table_has_inverted(const struct sql_table *table) {
@@ -282,11 +249,11 @@ static inline unsigned sql_index_shards(const struct sql_table *table,
 
 struct sql_catalog {
     void *context;
-    /* The table visible to the current transaction under this name; `schema` NULL: along the search
+    /* The object that the transaction sees under this name; `schema` NULL: along the search
      * path. STATUS_NOT_FOUND if there is none (error untouched), else a failure with `error` filled
      * in. What it returns lives at least as long as the statement's arena. May suspend. */
     enum status (*find_table)(void *context, const char *schema, const char *name,
-                              const struct sql_table **out, struct sql_error *error);
+                              const struct sql_object **out, struct sql_error *error);
 };
 
 /* Of the hidden column; a visible one may have the same name (rule 3). */

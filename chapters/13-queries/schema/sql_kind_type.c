@@ -1,27 +1,64 @@
 /* sql_kind_type.c - enum types (sql_enum.h) and domains (sql_domain.h) as catalog objects. */
 #include "sql_parts.h"
 
-static bool take_enum(struct arena *arena, struct sql_table *object) {
-    (void)arena;
+static struct sql_enum_type *editable_enum(struct sql_object *object) {
+    return SQL_EDIT(struct sql_enum_type, *sql_object_enum(object));
+}
+
+static struct sql_domain *editable_domain(struct sql_object *object) {
+    return SQL_EDIT(struct sql_domain, *sql_object_domain(object));
+}
+
+static bool take_enum(const struct sql_table *stored, struct sql_object *object) {
+    (void)stored;
     if (object->copies.enum_count != 1) return false;
-    object->type = &object->copies.enums[--object->copies.enum_count];
+    editable_enum(object)->type = &object->copies.enums[--object->copies.enum_count];
     return true;
 }
 
-/* The definition leads back to the descriptor, which the caller may move. */
-static bool take_domain(struct arena *arena, struct sql_table *object) {
-    if (object->copies.enum_count == 0) return false;
-    object->type = object->copies.enums++;
+static bool take_domain(const struct sql_table *stored, struct sql_object *object) {
+    struct sql_domain *domain = editable_domain(object);
+    if (object->copies.enum_count == 0 || stored->column_count != 1) return false;
+    domain->type = object->copies.enums++;
     object->copies.enum_count--;
-    SQL_EDIT(struct sql_enum, *object->type)->domain = arena_dup(arena, object, sizeof(*object));
+    SQL_EDIT(struct sql_enum, *domain->type)->domain = domain;
+    domain->value = stored->columns[0];
+    domain->checks = stored->checks;
+    domain->check_count = stored->check_count;
     return true;
 }
 
-static void rename_type(struct arena *arena, struct sql_table *copy) {
-    struct sql_enum *type = arena_dup(arena, copy->type, sizeof(*type));
+static void lend_parts(const struct sql_object *object, struct sql_table *parts) {
+    const struct sql_domain *domain = sql_object_domain(object);
+    parts->columns = &domain->value;
+    parts->column_count = 1;
+    parts->checks = domain->checks;
+    parts->check_count = domain->check_count;
+}
+
+static void remove_check(struct sql_object *copy, uint32_t place) {
+    struct sql_domain *domain = editable_domain(copy);
+    SQL_REMOVE(domain->checks, domain->check_count, place);
+}
+
+static void copy_domain(struct arena *arena, struct sql_object *copy) {
+    struct sql_domain *domain = editable_domain(copy);
+    SQL_COPY(arena, domain->checks, domain->check_count);
+}
+
+static const struct sql_enum *renamed(struct arena *arena, const struct sql_object *copy) {
+    struct sql_enum *type = arena_dup(arena, sql_object_type(copy), sizeof(*type));
     type->schema = copy->schema;
     type->name = copy->name;
-    copy->type = type;
+    return type;
+}
+
+static void rename_enum(struct arena *arena, struct sql_object *copy) {
+    editable_enum(copy)->type = renamed(arena, copy);
+}
+
+static void rename_domain(struct arena *arena, struct sql_object *copy) {
+    editable_domain(copy)->type = renamed(arena, copy);
 }
 
 static void add_copy(struct arena *arena, const struct sql_enum *type, struct sql_copies *into) {
@@ -32,22 +69,31 @@ static void add_copy(struct arena *arena, const struct sql_enum *type, struct sq
 }
 
 /* A domain brings the enum types that it uses. */
-static void embed(struct arena *arena, const struct sql_table *object, struct sql_copies *into) {
-    add_copy(arena, object->type, into);
+static void embed(struct arena *arena, const struct sql_object *object, struct sql_copies *into) {
+    add_copy(arena, sql_object_type(object), into);
     for (uint32_t i = 0; i < object->copies.enum_count; i++)
         add_copy(arena, &object->copies.enums[i], into);
 }
 
-static void put_definition(struct arena *arena, struct sql_table *stored) {
+static void put_definition(struct arena *arena, const struct sql_object *object,
+                           struct sql_copies *stored) {
     struct sql_copies all = {0};
-    embed(arena, stored, &all);
+    embed(arena, object, &all);
     SQL_EDIT(struct sql_enum, all.enums[0])->domain = NULL; /* it is this descriptor */
-    stored->copies = all;
+    *stored = all;
 }
 
 #define TYPE                                                                                       \
     .name = "type", .class_oid = 1247, .undefined = "42704", .duplicate = "42710",                 \
-    .put_definition = put_definition, .rename = rename_type, .embed = embed
+    .put_definition = put_definition, .embed = embed
 
-const struct sql_kind sql_enum_kind = {TYPE, .rank = 3, .take_definition = take_enum};
-const struct sql_kind sql_domain_kind = {TYPE, .rank = 2, .take_definition = take_domain};
+const struct sql_kind sql_enum_kind = {TYPE, .rank = 3, .size_bytes = sizeof(struct sql_enum_type),
+                                       .take_definition = take_enum, .rename = rename_enum};
+const struct sql_kind sql_domain_kind = {TYPE,
+                                         .rank = 2,
+                                         .size_bytes = sizeof(struct sql_domain),
+                                         .lend_parts = lend_parts,
+                                         .remove_check = remove_check,
+                                         .take_definition = take_domain,
+                                         .copy = copy_domain,
+                                         .rename = rename_domain};

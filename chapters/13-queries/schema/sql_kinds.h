@@ -8,6 +8,7 @@
 
 #include "sql_ast_access.h"
 
+struct sql_object;
 struct sql_table;
 struct sql_copies;
 struct sql_needs;
@@ -21,6 +22,7 @@ struct sql_kind {
     const char *undefined, *duplicate; /* SQLSTATEs */
     const char *relkind;               /* in pg_class; NULL: it is not a relation */
     enum ast_grant_target grant_target;
+    size_t size_bytes; /* of its struct, which begins with a struct sql_object */
     bool has_rows;
     bool has_row_type; /* a relation whose columns users declare */
     bool is_lockable;  /* by LOCK TABLE */
@@ -28,21 +30,26 @@ struct sql_kind {
 
     /* The operations on the object's own definition. NULL: there is nothing to do. */
 
-    /* The stored form lists the definition as the first of the copies. Puts it there, in a shallow
-     * copy of a descriptor that is about to be encoded. */
-    void (*put_definition)(struct arena *arena, struct sql_table *stored);
-    /* Takes it from there, in a descriptor that has just been decoded. False if that is damaged. */
-    bool (*take_definition)(struct arena *arena, struct sql_table *object);
-    /* Gives a result of sql_table_copy a definition that may be edited. */
-    void (*copy)(struct arena *arena, struct sql_table *copy);
+    /* Lends its columns and checks to an empty table (sql_object_parts). Not for relations. */
+    void (*lend_parts)(const struct sql_object *object, struct sql_table *parts);
+    /* Removes one of those checks from a result of sql_object_copy. */
+    void (*remove_check)(struct sql_object *copy, uint32_t place);
+    /* The stored form lists the definition as the first of the copies. Makes that list. */
+    void (*put_definition)(struct arena *arena, const struct sql_object *object,
+                           struct sql_copies *stored);
+    /* Fills in the kind's own members from the stored form, and takes the definition out of
+     * object->copies. False if the stored form is damaged. */
+    bool (*take_definition)(const struct sql_table *stored, struct sql_object *object);
+    /* Gives a shallow copy a definition that may be edited. */
+    void (*copy)(struct arena *arena, struct sql_object *copy);
     /* Follows a change of copy->schema or copy->name. */
-    void (*rename)(struct arena *arena, struct sql_table *copy);
+    void (*rename)(struct arena *arena, struct sql_object *copy);
     /* Adds the SQL texts that a rename of another object must rewrite. */
-    void (*list_texts)(struct arena *arena, const struct sql_table *object, struct sql_texts *out);
+    void (*list_texts)(struct arena *arena, const struct sql_object *object, struct sql_texts *out);
     /* Adds the objects that it depends on, other than those in `uses`. */
-    void (*list_needs)(struct arena *arena, const struct sql_table *object, struct sql_needs *out);
+    void (*list_needs)(struct arena *arena, const struct sql_object *object, struct sql_needs *out);
     /* Adds what a descriptor that uses the object must hold. Required if the rank is not 0. */
-    void (*embed)(struct arena *arena, const struct sql_table *object, struct sql_copies *into);
+    void (*embed)(struct arena *arena, const struct sql_object *object, struct sql_copies *into);
 };
 
 #define X(kind, operations, tag, word) extern const struct sql_kind operations;

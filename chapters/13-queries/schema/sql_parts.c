@@ -3,19 +3,15 @@
 
 #include "sql_stored_function.h"
 
-#define REMOVE(items, count, place)                                                                \
-    memmove(SQL_EDIT(void, (items)[place]), &(items)[(place) + 1],                                 \
-            (--(count) - (place)) * sizeof(*(items)))
-
 bool sql_table_find_constraint(const struct sql_table *table, const char *name,
                                struct sql_part *out) {
     int check = sql_table_find_check(table, name), key = sql_table_find_foreign_key(table, name);
     for (uint32_t i = 0; i < table->index_count; i++) {
-        *out = (struct sql_part){table->id, SQL_PART_INDEX, i};
+        *out = (struct sql_part){table->object.id, SQL_PART_INDEX, i};
         if (table->indexes[i].constraint && strcmp(table->indexes[i].name, name) == 0) return true;
     }
-    *out = key >= 0 ? (struct sql_part){table->id, SQL_PART_FOREIGN_KEY, (uint32_t)key}
-                    : (struct sql_part){table->id, SQL_PART_CHECK, (uint32_t)check};
+    *out = key >= 0 ? (struct sql_part){table->object.id, SQL_PART_FOREIGN_KEY, (uint32_t)key}
+                    : (struct sql_part){table->object.id, SQL_PART_CHECK, (uint32_t)check};
     return key >= 0 || check >= 0;
 }
 
@@ -35,8 +31,20 @@ struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *ta
     SQL_COPY(arena, copy->triggers, copy->trigger_count);
     for (uint32_t i = 0; i < copy->trigger_count; i++)
         SQL_COPY(arena, copy->triggers[i], 1);
+    return copy;
+}
+
+struct sql_object *sql_object_copy(struct arena *arena, const struct sql_object *object) {
+    struct sql_object *copy = sql_object_dup(arena, object);
     if (sql_kind(copy->kind)->copy) sql_kind(copy->kind)->copy(arena, copy);
     return copy;
+}
+
+const struct sql_table *sql_object_parts(const struct sql_object *object, struct sql_table *space) {
+    if (sql_is_relation(object)) return sql_object_table(object);
+    *space = (struct sql_table){.object = *object};
+    if (sql_kind(object->kind)->lend_parts) sql_kind(object->kind)->lend_parts(object, space);
+    return space;
 }
 
 static void shift(const uint32_t *column, uint32_t place, int by) {
@@ -72,17 +80,17 @@ void sql_table_use_hidden_key(struct arena *arena, struct sql_table *copy) {
 
 void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part) {
     if (part.kind == SQL_PART_TRIGGER) {
-        REMOVE(copy->triggers, copy->trigger_count, part.place);
+        SQL_REMOVE(copy->triggers, copy->trigger_count, part.place);
     } else if (part.kind == SQL_PART_FOREIGN_KEY) {
-        REMOVE(copy->foreign_keys, copy->foreign_key_count, part.place);
+        SQL_REMOVE(copy->foreign_keys, copy->foreign_key_count, part.place);
     } else if (part.kind == SQL_PART_CHECK) {
-        REMOVE(copy->checks, copy->check_count, part.place);
+        SQL_REMOVE(copy->checks, copy->check_count, part.place);
     } else if (part.kind == SQL_PART_INDEX && part.place == 0) {
         sql_table_use_hidden_key(arena, copy);
     } else if (part.kind == SQL_PART_INDEX) {
-        REMOVE(copy->indexes, copy->index_count, part.place);
+        SQL_REMOVE(copy->indexes, copy->index_count, part.place);
     } else if (part.kind == SQL_PART_COLUMN) {
-        REMOVE(copy->columns, copy->column_count, part.place);
+        SQL_REMOVE(copy->columns, copy->column_count, part.place);
         sql_table_shift_columns(copy, part.place, -1);
     } else {
         assert(part.kind == SQL_PART_DEFAULT);
@@ -95,17 +103,18 @@ void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_pa
 }
 /* NOLINTEND(bugprone-sizeof-expression) */
 
-const char *sql_object_name(const struct sql_table *object) {
-    return object->function ? object->function->name : object->name;
+const char *sql_object_name(const struct sql_object *object) {
+    const RoutineDescriptor *function = sql_object_routine(object);
+    return function ? function->name : object->name;
 }
 
-const char *sql_object_noun(const struct sql_table *object) {
-    return object->function ? sql_routine_noun(object->function->procedure)
-                            : sql_kind(object->kind)->name;
+const char *sql_object_noun(const struct sql_object *object) {
+    const RoutineDescriptor *function = sql_object_routine(object);
+    return function ? sql_routine_noun(function->procedure) : sql_kind(object->kind)->name;
 }
 
-void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
-                      const char *name) {
+void sql_object_rename(struct arena *arena, struct sql_object *copy, const char *schema,
+                       const char *name) {
     if (schema) copy->schema = schema;
     copy->name = name ? name : sql_object_name(copy);
     if (sql_kind(copy->kind)->rename) sql_kind(copy->kind)->rename(arena, copy);
@@ -124,14 +133,16 @@ void sql_texts_add(struct arena *arena, struct sql_texts *texts, struct sql_text
     texts->items[texts->count++] = text;
 }
 
-struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table) {
+struct sql_texts sql_object_texts(struct arena *arena, const struct sql_object *object) {
 #define ADD(kind, place, form, text, type, bound)                                                  \
     sql_texts_add(arena, &texts,                                                                   \
                   (struct sql_text){                                                               \
-                      {table->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
+                      {object->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
+    const struct sql_table *table = SQL_PARTS(object);
     struct sql_texts texts = {0};
     ADD(SQL_PART_WHOLE, 0, SQL_TEXT_QUERY, table->query, SQL_UNKNOWN, NULL);
-    if (sql_kind(table->kind)->list_texts) sql_kind(table->kind)->list_texts(arena, table, &texts);
+    if (sql_kind(object->kind)->list_texts)
+        sql_kind(object->kind)->list_texts(arena, object, &texts);
     for (uint32_t i = 0; i < table->column_count; i++) {
         const struct sql_table_column *column = &table->columns[i];
         ADD(column->generation == AST_STORED ? SQL_PART_COLUMN : SQL_PART_DEFAULT, i, SQL_TEXT_RULE,

@@ -33,6 +33,14 @@ static inline bool sql_part_contains(struct sql_part outer, struct sql_part inne
                                     (outer.kind == inner.kind && outer.place == inner.place));
 }
 
+/* Returns the object's parts as a table, for code that lists them or binds expressions over them.
+ * For a relation that is the object itself. Otherwise it is a stand-in in `space`, which borrows a
+ * domain's VALUE and checks, and is empty for other kinds. The `object` of a stand-in holds only
+ * the common members, so it must not be passed to an accessor such as sql_object_domain. */
+const struct sql_table *sql_object_parts(const struct sql_object *object, struct sql_table *space);
+/* The same with space that lasts until the end of the enclosing block. */
+#define SQL_PARTS(object) sql_object_parts(object, &(struct sql_table){.storage_id = 0})
+
 /* False if the table has no constraint of this name. */
 bool sql_table_find_constraint(const struct sql_table *table, const char *name,
                                struct sql_part *out);
@@ -40,24 +48,28 @@ bool sql_table_find_constraint(const struct sql_table *table, const char *name,
 /* Copies the descriptor and its lists of parts. SQL_EDIT casts away the const of a member of such a
  * copy. */
 struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table);
+struct sql_object *sql_object_copy(struct arena *arena, const struct sql_object *object);
 #define SQL_EDIT(type, member) ((type *)(uintptr_t) & (member))
 /* Makes a pointer point to a copy of its `count` items. */
 #define SQL_COPY(arena, items, count)                                                              \
     ((items) = arena_dup(arena, items, (count) * sizeof(*(items))))
+#define SQL_REMOVE(items, count, place)                                                            \
+    memmove(SQL_EDIT(void, (items)[place]), &(items)[(place) + 1],                                 \
+            (--(count) - (place)) * sizeof(*(items)))
 /* Removes a part from a result of sql_table_copy. Nothing may depend on the part, and the parts
  * after it move up. A primary key is replaced by the hidden key, so the caller must then rewrite
  * the rows. */
 void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part);
 /* Appends a hidden column with the next ID, and makes it the primary key. */
 void sql_table_use_hidden_key(struct arena *arena, struct sql_table *copy);
-/* Renames a result of sql_table_copy. A NULL `schema` or `name` stays unchanged. */
-void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
-                      const char *name);
+/* Renames a result of sql_object_copy. A NULL `schema` or `name` stays unchanged. */
+void sql_object_rename(struct arena *arena, struct sql_object *copy, const char *schema,
+                       const char *name);
 /* Returns the object's name as statements write it. For a function this differs from the
  * descriptor's name (sql_routine_key). */
-const char *sql_object_name(const struct sql_table *object);
+const char *sql_object_name(const struct sql_object *object);
 /* Returns the object's kind as messages name it, such as "table" or "procedure". */
-const char *sql_object_noun(const struct sql_table *object);
+const char *sql_object_noun(const struct sql_object *object);
 /* Adjusts keys and indexes after a column was inserted (1) or removed (-1) at `place`. */
 void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by);
 
@@ -113,6 +125,6 @@ struct sql_texts {
 void sql_texts_add(struct arena *arena, struct sql_texts *texts, struct sql_text text);
 /* Lists the descriptor's SQL texts whose names were resolved at definition, which excludes quoted
  * function bodies. A view's query or a function's body comes first. */
-struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);
+struct sql_texts sql_object_texts(struct arena *arena, const struct sql_object *object);
 
 #endif

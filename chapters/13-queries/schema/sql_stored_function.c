@@ -5,9 +5,9 @@ const char *sql_routine_key(struct arena *arena, const char *name) {
     return arena_printf(arena, "%s()", name);
 }
 
-const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id) {
-    for (uint32_t i = 0; i < table->copies.routine_count; i++)
-        if (table->copies.routines[i]->id == id) return table->copies.routines[i];
+const RoutineDescriptor *sql_object_find_routine(const struct sql_object *object, uint64_t id) {
+    for (uint32_t i = 0; i < object->copies.routine_count; i++)
+        if (object->copies.routines[i]->id == id) return object->copies.routines[i];
     return NULL;
 }
 

@@ -7,8 +7,8 @@
 
 /* The name of the descriptor of the first overload. */
 const char *sql_routine_key(struct arena *arena, const char *name);
-/* Returns the table's copy of the function with this ID, or NULL. */
-const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id);
+/* Returns the object's copy of the function with this ID, or NULL. */
+const RoutineDescriptor *sql_object_find_routine(const struct sql_object *object, uint64_t id);
 /* Returns the type of an argument or a result with this OID. Void is represented as text. */
 enum sql_type sql_routine_type(uint32_t oid);
 static inline const char *sql_routine_noun(bool is_procedure) {

@@ -20,7 +20,7 @@ static const DatabaseDescriptor *current_database(const struct sql_context *cont
     return sql_database_by_id(context->identity.globals, context->catalog.database_id);
 }
 
-static enum status deny_object(const struct sql_table *object, struct sql_error *error) {
+static enum status deny_object(const struct sql_object *object, struct sql_error *error) {
     return deny(sql_object_noun(object), sql_object_name(object), error);
 }
 
@@ -84,7 +84,7 @@ static enum status admit(struct sql_context *context, bool is_new, const char *c
     return STATUS_OK;
 }
 
-enum status sql_access_confirm(struct sql_context *context, const struct sql_table *object,
+enum status sql_access_confirm(struct sql_context *context, const struct sql_object *object,
                                uint32_t privileges, struct sql_error *error) {
     struct versions rights;
     if (!snapshot_lags(context) || sql_role_has(context, SQL_SUPERUSER)) return STATUS_OK;
@@ -135,8 +135,8 @@ enum status sql_access_find_user_schema(struct sql_context *context, struct sql_
 }
 
 enum status sql_access_check_session(const struct sql_context *context,
-                                     const struct sql_table *table, struct sql_error *error) {
-    if (!sql_path_is_of_other_session(context, table->schema)) return STATUS_OK;
+                                     const struct sql_object *object, struct sql_error *error) {
+    if (!sql_path_is_of_other_session(context, object->schema)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "cannot access temporary tables of other sessions");
 }
@@ -152,25 +152,25 @@ enum status sql_access_check_database(struct sql_context *context, uint32_t priv
     return held & privilege ? STATUS_OK : deny("database", context->database, error);
 }
 
-enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
+enum status sql_access_check_table(struct sql_context *context, const struct sql_object *object,
                                    uint32_t privileges, struct sql_error *error) {
-    if (snapshot_lags(context) && !sql_system_is(table))
-        return sql_access_confirm(context, table, privileges, error);
+    if (snapshot_lags(context) && !sql_system_is(object))
+        return sql_access_confirm(context, object, privileges, error);
     const struct sql_role_set *roles = sql_roles_current(context);
-    TRY(sql_access_check_schema(context, roles, table->schema, SQL_PRIVILEGE_USAGE, error));
-    if (sql_acl_held(&table->acl, sql_acl_target(table), roles) & privileges) return STATUS_OK;
-    return deny_object(table, error);
+    TRY(sql_access_check_schema(context, roles, object->schema, SQL_PRIVILEGE_USAGE, error));
+    if (sql_acl_held(&object->acl, sql_acl_target(object), roles) & privileges) return STATUS_OK;
+    return deny_object(object, error);
 }
 
 /* ---- current grants -------------------------------------------------------------------------- */
 
 /* The descriptor lives until the transaction ends. */
 static enum status find_object(struct sql_context *context, uint64_t id,
-                               const struct sql_table **out, struct sql_error *error) {
+                               const struct sql_object **out, struct sql_error *error) {
     struct sql_catalog_view *view = &context->catalog;
     struct sql_catalog_pins *pins = view->pins;
     view->pins = &view->used;
-    enum status status = sql_catalog_view_find_id(view, id, out, error);
+    enum status status = sql_catalog_view_find_object(view, id, out, error);
     view->pins = pins;
     return status;
 }
@@ -179,7 +179,7 @@ static enum status find_object(struct sql_context *context, uint64_t id,
  * a sequence that was named by OID, and that the transaction does not see either. */
 static enum status refuse_dropped(struct sql_context *context, enum ast_relation_kind kind,
                                   uint64_t id, const char *name, struct sql_error *error) {
-    const struct sql_table *object;
+    const struct sql_object *object;
     sql_transaction(context);
     enum status status = find_object(context, id, &object, error);
     if (status != STATUS_NOT_FOUND) TRY(status);
@@ -275,16 +275,17 @@ enum status sql_access_check_calls(struct sql_context *context, const struct sql
     return STATUS_OK;
 }
 
-enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
+enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_object *object,
                                        struct sql_error *error) {
     struct arena arena = {0};
-    struct sql_table present = {0};
+    const struct sql_object *present;
     struct txn *txn = txn_begin(context->server->options.txns, &context->request);
-    enum status status = sql_catalog_read_uncached(txn, object->id, &arena, &present, error);
+    enum status status = sql_catalog_read_object(txn, object->id, &arena, &present, error);
+    bool is_same = status == STATUS_OK && present->version == object->version;
     txn_free(txn);
     arena_deinit(&arena);
     if (status != STATUS_NOT_FOUND) TRY(status);
-    if (status == STATUS_OK && present.version == object->version) return STATUS_OK;
+    if (is_same) return STATUS_OK;
     (void)deny_object(object, error);
     sql_error_detail(error, "It has changed since the time that is read.");
     return STATUS_INVALID;
@@ -293,7 +294,7 @@ enum status sql_access_check_unchanged(struct sql_context *context, const struct
 /* The owner is not in the definition, of which tables hold copies. */
 static enum status find_function_owner(struct sql_context *context, uint64_t id, uint32_t *owner,
                                        struct sql_error *error) {
-    const struct sql_table *function;
+    const struct sql_object *function;
     if (context->catalog.changed) { /* the view would bypass the cache, and read for each call */
         struct sql_rights_key key = {id, context->identity.role, SQL_IN_TRANSACTION};
         struct sql_object_rights rights;
@@ -323,16 +324,16 @@ enum status sql_access_find_definer(struct sql_context *context, const RoutineDe
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
-static enum status check_usage(struct sql_context *context, const struct sql_table *table,
+static enum status check_usage(struct sql_context *context, const struct sql_object *object,
                                struct sql_error *error) {
     struct sql_object_rights rights;
-    if (strcmp(table->schema, "public") == 0)
+    if (strcmp(object->schema, "public") == 0)
         return sql_access_check_schema(context, sql_roles_current(context), "public",
                                        SQL_PRIVILEGE_USAGE, error);
-    struct sql_rights_key key = {table->id, context->identity.role, SQL_AT_PRESENT};
-    if (has_own_view(context, table->id)) key.moment = SQL_IN_TRANSACTION;
-    TRY(sql_rights_find(context, key, table->version, &rights, error));
-    return rights.uses_schema ? STATUS_OK : deny("schema", table->schema, error);
+    struct sql_rights_key key = {object->id, context->identity.role, SQL_AT_PRESENT};
+    if (has_own_view(context, object->id)) key.moment = SQL_IN_TRANSACTION;
+    TRY(sql_rights_find(context, key, object->version, &rights, error));
+    return rights.uses_schema ? STATUS_OK : deny("schema", object->schema, error);
 }
 
 /* The tables of a view are read with the privileges of the view's owner. */
@@ -340,9 +341,9 @@ static uint32_t held_as_planned(struct sql_context *context, const struct bound_
     struct arena arena = {0};
     const struct sql_role_set *roles =
         access->view
-            ? sql_roles_in_session(context, sql_acl_owner(&access->view->acl), true, &arena)
+            ? sql_roles_in_session(context, sql_acl_owner(&access->view->object.acl), true, &arena)
             : sql_roles_current(context);
-    uint32_t held = sql_acl_held(&access->table->acl, sql_acl_target(access->table), roles);
+    uint32_t held = sql_acl_held(&access->object->acl, sql_acl_target(access->object), roles);
     arena_deinit(&arena);
     return held;
 }
@@ -351,27 +352,27 @@ static uint32_t held_as_planned(struct sql_context *context, const struct bound_
  * reader needs privileges of its own on the tables. */
 static enum status held_now(struct sql_context *context, const struct bound_access *access,
                             uint32_t *held, struct sql_error *error) {
-    struct sql_rights_key key = {access->table->id, context->identity.role, SQL_AT_PRESENT};
+    struct sql_rights_key key = {access->object->id, context->identity.role, SQL_AT_PRESENT};
     struct sql_object_rights rights;
     TRY(sql_rights_find(context, key, 0, &rights, error));
-    *held = rights.uses_schema || access->table->kind == AST_FUNCTION ? rights.held : 0;
+    *held = rights.uses_schema || access->object->kind == AST_FUNCTION ? rights.held : 0;
     return STATUS_OK;
 }
 
 static enum status check_as_planned(struct sql_context *context, const struct bound_access *access,
                                     bool runs, struct sql_error *error) {
-    if (sql_system_is(access->table)) return STATUS_OK;
-    if (access->named) TRY(check_usage(context, access->table, error));
+    if (sql_system_is(access->object)) return STATUS_OK;
+    if (access->named) TRY(check_usage(context, access->object, error));
     if (!runs) return STATUS_OK;
     uint32_t held = held_as_planned(context, access);
     if (txn_is_historical(context->txn)) TRY(held_now(context, access, &held, error));
-    if (access->privileges & ~held) return deny_object(access->table, error);
+    if (access->privileges & ~held) return deny_object(access->object, error);
     context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
     if (!txn_is_historical(context->txn) ||
         !(access->privileges & (SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_EXECUTE)))
         return STATUS_OK;
-    return sql_access_check_past(context, access->table->kind, access->table->id,
-                                 sql_object_name(access->table), txn_read_timestamp(context->txn),
+    return sql_access_check_past(context, access->object->kind, access->object->id,
+                                 sql_object_name(access->object), txn_read_timestamp(context->txn),
                                  error);
 }
 
@@ -383,11 +384,11 @@ static enum status check_both_versions(struct sql_context *context,
     bool is_new = false, view_changed = false;
     for (uint32_t i = 0; i < bound->access_count; i++) {
         const struct bound_access *access = &bound->accesses[i];
-        const struct sql_table *object = access->table;
+        const struct sql_object *object = access->object;
         uint32_t needed = runs ? access->privileges : 0;
         struct versions view, rights;
         if (sql_system_is(object)) continue;
-        if (access->view) TRY(find_versions(context, access->view->id, NULL, &view, error));
+        if (access->view) TRY(find_versions(context, access->view->object.id, NULL, &view, error));
         TRY(find_versions(context, object->id, access->view ? &view : NULL, &rights, error));
         /* The snapshot outlives a DROP. */
         if (rights.now.version == 0) rights.now.held = held_as_planned(context, access);
@@ -417,23 +418,24 @@ static enum status check_view_owners(struct sql_context *context,
     bool needs_both = context->borrowed_roles > 0 && context->identity.uses_new_grant;
     for (uint32_t i = 0; i < bound->access_count; i++) {
         const struct bound_access *access = &bound->accesses[i];
-        if (!access->view || sql_acl_owner(&access->view->acl) == SQL_ROLE_ADMINISTRATOR) continue;
-        bool is_system = sql_system_is(access->table);
-        if (is_system && !sql_access_is_secret(access->table)) continue;
+        if (!access->view || sql_acl_owner(&access->view->object.acl) == SQL_ROLE_ADMINISTRATOR)
+            continue;
+        bool is_system = sql_system_is(access->object);
+        if (is_system && !sql_access_is_secret(access->object)) continue;
         TRY(sql_globals_refresh(context, max_age_ns, error));
         const RoleDescriptor *owner =
-            sql_role_by_oid(context->identity.globals, access->view->acl.owner);
+            sql_role_by_oid(context->identity.globals, access->view->object.acl.owner);
         if (owner && (owner->attributes & SQL_SUPERUSER)) continue;
         if (!is_system && snapshot_lags(context))
             needs_both = true;
         else if (is_system || (access->privileges & ~held_as_planned(context, access)))
-            return deny_object(access->table, error);
+            return deny_object(access->object, error);
     }
     if (!needs_both || !snapshot_lags(context)) return STATUS_OK;
     return check_both_versions(context, bound, true, error);
 }
 
-bool sql_access_is_secret(const struct sql_table *system_table) {
+bool sql_access_is_secret(const struct sql_object *system_table) {
     return strcmp(system_table->name, "pg_authid") == 0 ||
            strcmp(system_table->name, "pg_shadow") == 0;
 }
@@ -442,12 +444,12 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
                                    bool runs, struct sql_error *error) {
     bool borrows_past = context->borrowed_roles > 0 && txn_is_historical(context->txn);
     for (uint32_t i = 0; borrows_past && i < bound->access_count; i++) {
-        const struct sql_table *object = bound->accesses[i].table;
+        const struct sql_object *object = bound->accesses[i].object;
         if (!sql_system_is(object) && (object->kind == AST_VIEW || object->kind == AST_FUNCTION))
             TRY(sql_access_check_unchanged(context, object, error));
     }
     for (uint32_t i = 0; runs && i < bound->access_count; i++)
-        TRY(sql_access_check_session(context, bound->accesses[i].table, error));
+        TRY(sql_access_check_session(context, bound->accesses[i].object, error));
     if (sql_role_has(context, SQL_SUPERUSER)) {
         /* A historical read changes nothing, and its view's owner may have been dropped. */
         if (!runs || txn_is_historical(context->txn)) return STATUS_OK;

@@ -78,16 +78,16 @@ enum status sql_access_find_definer(struct sql_context *context, const RoutineDe
 /* Fails unless `object` is still unchanged. Call it for a function or view that a historical read
  * would run with another role's privileges: the owner may have replaced the object because the old
  * version disclosed too much. */
-enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
+enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_object *object,
                                        struct sql_error *error) MUST_CHECK;
 
 /* Fails with 0A000 for a temporary object of another session, whatever the role. Never suspends. */
 enum status sql_access_check_session(const struct sql_context *context,
-                                     const struct sql_table *table,
+                                     const struct sql_object *object,
                                      struct sql_error *error) MUST_CHECK;
 
 /* May only superusers read this system table? True for those with password verifiers. */
-bool sql_access_is_secret(const struct sql_table *system_table);
+bool sql_access_is_secret(const struct sql_object *system_table);
 /* Before a client's statement is bound: puts "$user" in the default search path if the current role
  * may use a schema of its own name. Cached like the grants. */
 enum status sql_access_find_user_schema(struct sql_context *context,
@@ -102,10 +102,10 @@ enum status sql_access_check_names(struct sql_context *context, const struct sql
                                    const struct ast_expr *expr, struct sql_error *error) MUST_CHECK;
 /* If the snapshot is older than a change of privileges, checks again for at least one of
  * `privileges` on `object`, by the rule for old snapshots above. Otherwise does nothing. */
-enum status sql_access_confirm(struct sql_context *context, const struct sql_table *object,
+enum status sql_access_confirm(struct sql_context *context, const struct sql_object *object,
                                uint32_t privileges, struct sql_error *error) MUST_CHECK;
 /* Requires at least one of `privileges` on the table. */
-enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
+enum status sql_access_check_table(struct sql_context *context, const struct sql_object *object,
                                    uint32_t privileges, struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_schema(struct sql_context *context, const struct sql_role_set *roles,
                                     const char *schema, uint32_t privilege,

@@ -16,9 +16,9 @@ enum requirement {
     OWNER_WITH_CREATE      /* to add a name to its schema */
 };
 
-/* The name of an index finds its table. table->id stays 0 if there is no such name. */
-static enum status find_table(struct sql_rule_check *check, const struct ast_relation *relation,
-                              struct sql_table *table, bool *is_index) {
+/* The name of an index finds its table. *out stays NULL if there is no such name. */
+static enum status find_object(struct sql_rule_check *check, const struct ast_relation *relation,
+                               const struct sql_object **out, bool *is_index) {
     struct sql_catalog_view *catalog = &check->context->catalog;
     struct sql_catalog_name name;
     TRY(sql_arena_check(&check->arena, check->error));
@@ -26,8 +26,7 @@ static enum status find_table(struct sql_rule_check *check, const struct ast_rel
         sql_catalog_read_name(catalog, relation->schema, relation->name, &name, check->error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     *is_index = name.index_id != 0;
-    return sql_catalog_read_uncached(catalog->txn, name.table_id, &check->arena, table,
-                                     check->error);
+    return sql_catalog_read_object(catalog->txn, name.table_id, &check->arena, out, check->error);
 }
 
 static enum status require_owner(struct sql_rule_check *check, const struct sql_acl *acl,
@@ -47,25 +46,25 @@ static enum status check_schema_owner(struct sql_rule_check *check, const char *
 
 static enum status check_owner(struct sql_rule_check *check, const struct ast_relation *relation,
                                enum requirement requirement) {
-    struct sql_table table = {0};
+    const struct sql_object *object = NULL;
     struct sql_acl schema;
     bool is_index = false;
-    TRY(find_table(check, relation, &table, &is_index));
-    if (table.id == 0) return STATUS_OK;
-    TRY(sql_access_check_schema(check->context, sql_roles_current(check->context), table.schema,
+    TRY(find_object(check, relation, &object, &is_index));
+    if (!object) return STATUS_OK;
+    TRY(sql_access_check_schema(check->context, sql_roles_current(check->context), object->schema,
                                 SQL_PRIVILEGE_USAGE, check->error));
     if (requirement == OWNER_OR_SCHEMA_OWNER) {
-        TRY(sql_access_schema_acl(check->context, table.schema, &check->arena, &schema,
+        TRY(sql_access_schema_acl(check->context, object->schema, &check->arena, &schema,
                                   check->error));
         if (sql_roles_include(sql_roles_current(check->context), sql_acl_owner(&schema)))
             return STATUS_OK;
     }
-    TRY(require_owner(check, &table.acl, sql_kind(is_index ? AST_INDEX : table.kind)->name,
+    TRY(require_owner(check, &object->acl, sql_kind(is_index ? AST_INDEX : object->kind)->name,
                       relation->name));
-    TRY(sql_access_confirm(check->context, &table, SQL_RIGHT_OF_OWNER, check->error));
+    TRY(sql_access_confirm(check->context, object, SQL_RIGHT_OF_OWNER, check->error));
     if (requirement != OWNER_WITH_CREATE) return STATUS_OK;
-    return sql_access_check_schema(check->context, sql_roles_current(check->context), table.schema,
-                                   SQL_PRIVILEGE_CREATE, check->error);
+    return sql_access_check_schema(check->context, sql_roles_current(check->context),
+                                   object->schema, SQL_PRIVILEGE_CREATE, check->error);
 }
 
 static enum status check_drop(struct sql_rule_check *check, enum ast_relation_kind kind,
@@ -91,10 +90,12 @@ enum status sql_rule_alter_table(struct sql_rule_check *check) {
 /* The binder has chosen the table, perhaps from the cache, so the name is not looked up again. */
 enum status sql_rule_create_index(struct sql_rule_check *check) {
     const struct sql_table *table = check->bound->create_index->table;
-    TRY(require_owner(check, &table->acl, sql_kind(table->kind)->name, table->name));
+    TRY(require_owner(check, &table->object.acl, sql_kind(table->object.kind)->name,
+                      table->object.name));
     TRY(sql_access_check_query(check->context, check->bound, false, check->error));
-    return check_owner(check, &(struct ast_relation){.schema = table->schema, .name = table->name},
-                       OWNER_WITH_CREATE);
+    return check_owner(
+        check, &(struct ast_relation){.schema = table->object.schema, .name = table->object.name},
+        OWNER_WITH_CREATE);
 }
 
 enum status sql_rule_sequence(struct sql_rule_check *check) {

@@ -117,8 +117,8 @@ uint32_t sql_database_owner(const DatabaseDescriptor *database) {
                                                       : SQL_ROLE_ADMINISTRATOR;
 }
 
-enum ast_grant_target sql_acl_target(const struct sql_table *table) {
-    return sql_kind(table->kind)->grant_target;
+enum ast_grant_target sql_acl_target(const struct sql_object *object) {
+    return sql_kind(object->kind)->grant_target;
 }
 
 struct sql_acl sql_acl_of_public_schema(const DatabaseDescriptor *database, struct arena *arena) {

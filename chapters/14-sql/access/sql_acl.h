@@ -37,7 +37,7 @@ static inline uint32_t sql_acl_owner(const struct sql_acl *acl) {
     return acl->owner != 0 ? acl->owner : SQL_ROLE_ADMINISTRATOR;
 }
 uint32_t sql_database_owner(const DatabaseDescriptor *database);
-enum ast_grant_target sql_acl_target(const struct sql_table *table);
+enum ast_grant_target sql_acl_target(const struct sql_object *object);
 /* Returns the access control list of the database's schema public. If `database` is NULL, returns
  * the list that a new database has. */
 struct sql_acl sql_acl_of_public_schema(const DatabaseDescriptor *database, struct arena *arena);

@@ -7,12 +7,12 @@
 
 /* Can `role` change the object, although it cannot act as `owner`? */
 static bool controls(const struct sql_context *context, uint32_t role,
-                     const struct sql_table *object, uint32_t owner) {
+                     const struct sql_object *object, uint32_t owner) {
     return sql_role_is_member(context, role, sql_acl_owner(&object->acl)) &&
            !sql_role_is_member(context, role, owner);
 }
 
-static bool hides(const struct sql_owner_path *path, const struct sql_table *object) {
+static bool hides(const struct sql_owner_path *path, const struct sql_object *object) {
     const struct sql_context *context = path->context;
     uint32_t owner = sql_acl_owner(&object->acl);
     if (owner == path->owner || owner == context->identity.role) return false;

@@ -5,6 +5,7 @@
 
 #include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
+#include "sql_parts.h"
 #include "sql_path.h"
 #include "threshold.h"
 #include "txn_history.h"
@@ -24,12 +25,12 @@ struct sql_rights_entry {
 /* ---- reading --------------------------------------------------------------------------------- */
 
 static enum status read_schema(const struct sql_context *context, struct txn *txn,
-                               const char *schema, struct arena *arena, struct sql_table *out,
-                               struct sql_error *error) {
+                               const char *schema, struct arena *arena,
+                               const struct sql_object **out, struct sql_error *error) {
     struct sql_catalog_view view = {.txn = txn, .database_id = context->catalog.database_id};
     struct sql_catalog_name name;
     TRY(sql_catalog_read_name(&view, "", schema, &name, error));
-    return sql_catalog_read_uncached(txn, name.table_id, arena, out, error);
+    return sql_catalog_read_object(txn, name.table_id, arena, out, error);
 }
 
 enum status sql_rights_schema_acl(const struct sql_context *context, struct txn *txn,
@@ -40,18 +41,19 @@ enum status sql_rights_schema_acl(const struct sql_context *context, struct txn 
                                            SQL_PRIVILEGE_USAGE, 0};
     static const struct sql_grant all = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
                                          SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_CREATE, 0};
-    struct sql_table found = {.acl = {.is_explicit = true, .grants = &usage, .grant_count = 1}};
+    const struct sql_object *found = NULL;
     enum status status = STATUS_OK;
+    *out = (struct sql_acl){.is_explicit = true, .grants = &usage, .grant_count = 1};
     if (strcmp(schema, "public") == 0)
-        found.acl = sql_acl_of_public_schema(
-            sql_database_by_id(globals, context->catalog.database_id), arena);
+        *out = sql_acl_of_public_schema(sql_database_by_id(globals, context->catalog.database_id),
+                                        arena);
     else if (sql_path_is_of_other_session(context, schema))
-        found.acl = (struct sql_acl){0};
+        *out = (struct sql_acl){0};
     else if (sql_path_temporary_node(schema) != 0)
-        found.acl.grants = &all;
+        out->grants = &all;
     else if (schema[0] != '\0')
         status = read_schema(context, txn, schema, arena, &found, error);
-    *out = found.acl;
+    if (found) *out = found->acl;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -63,8 +65,9 @@ static enum status add_identity_right(struct txn *txn, const struct sql_table *s
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     const struct sql_table_column *column =
         sql_table_public_column(&table, sequence->owner_column_id);
-    if (column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->id &&
-        (sql_acl_held(&table.acl, AST_ON_TABLE, roles) &
+    if (column && column->generation >= AST_IDENTITY &&
+        column->sequence_id == sequence->object.id &&
+        (sql_acl_held(&table.object.acl, AST_ON_TABLE, roles) &
          (SQL_PRIVILEGE_INSERT | SQL_PRIVILEGE_UPDATE)))
         *held |= SQL_PRIVILEGE_INSERT;
     return STATUS_OK;
@@ -76,14 +79,16 @@ static uint64_t hash_function(const RoutineDescriptor *function, struct arena *a
     return checksum64(slice_of(bytes, routine_descriptor__pack(function, bytes)), hash);
 }
 
-static uint64_t hash_definition(const struct sql_table *object, struct arena *arena) {
-    uint64_t hash = sql_table_storage(object);
-    if (object->query) hash = checksum64(slice_of_string(object->query), hash);
-    for (uint32_t i = 0; i < object->column_count; i++)
-        hash = checksum64(slice_of(&object->columns[i].id, sizeof object->columns[i].id), hash);
+static uint64_t hash_definition(const struct sql_object *object, struct arena *arena) {
+    const struct sql_table *table = SQL_PARTS(object);
+    const RoutineDescriptor *function = sql_object_routine(object);
+    uint64_t hash = sql_object_storage(object);
+    if (table->query) hash = checksum64(slice_of_string(table->query), hash);
+    for (uint32_t i = 0; i < table->column_count; i++)
+        hash = checksum64(slice_of(&table->columns[i].id, sizeof table->columns[i].id), hash);
     for (uint32_t i = 0; i < object->copies.routine_count; i++)
         hash = hash_function(object->copies.routines[i], arena, hash);
-    return object->function ? hash_function(object->function, arena, hash) : hash;
+    return function ? hash_function(function, arena, hash) : hash;
 }
 
 static enum status read_rights(const struct sql_context *context, struct txn *txn,
@@ -92,24 +97,26 @@ static enum status read_rights(const struct sql_context *context, struct txn *tx
     const DatabaseDescriptor *database = sql_database_by_id(globals, context->catalog.database_id);
     const struct sql_role_set *roles =
         sql_roles_of(globals, entry->key.role, true, database, arena);
-    struct sql_table object = {.schema = ""};
+    static const struct sql_table missing = {.object.schema = ""};
+    const struct sql_object *object = &missing.object;
     struct sql_acl schema;
     enum status status =
         entry->key.id == SQL_USER_SCHEMA_ID
             ? read_schema(context, txn, context->identity.name, arena, &object, error)
-            : sql_catalog_read_uncached(txn, entry->key.id, arena, &object, error);
+            : sql_catalog_read_object(txn, entry->key.id, arena, &object, error);
     if (status != STATUS_NOT_FOUND) TRY(status);
-    TRY(sql_rights_schema_acl(context, txn, globals, object.schema, arena, &schema, error));
+    TRY(sql_rights_schema_acl(context, txn, globals, object->schema, arena, &schema, error));
     entry->read_at = txn_read_timestamp(txn);
     entry->rights = (struct sql_object_rights){
-        .version = object.version,
-        .definition = hash_definition(&object, arena),
-        .owner = sql_acl_owner(&object.acl),
-        .held = sql_acl_held(&object.acl, sql_acl_target(&object), roles),
+        .version = object->version,
+        .definition = hash_definition(object, arena),
+        .owner = sql_acl_owner(&object->acl),
+        .held = sql_acl_held(&object->acl, sql_acl_target(object), roles),
         .uses_schema = sql_acl_held(&schema, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE};
     if (sql_roles_include(roles, entry->rights.owner)) entry->rights.held |= SQL_RIGHT_OF_OWNER;
-    if (object.owner_id == 0) return STATUS_OK;
-    return add_identity_right(txn, &object, roles, arena, &entry->rights.held, error);
+    const struct sql_table *sequence = sql_object_relation(object);
+    if (!sequence || sequence->owner_id == 0) return STATUS_OK;
+    return add_identity_right(txn, sequence, roles, arena, &entry->rights.held, error);
 }
 
 /* In a transaction of its own, so that the session's commit does not depend on what is read.

@@ -60,9 +60,9 @@ static enum status rest_between_slices(void *arg) {
 static enum status publish(struct txn *txn, const struct sql_table *table, struct arena *arena,
                            struct sql_error *error) {
     struct sql_table now = {0};
-    TRY(sql_catalog_read_uncached(txn, table->id, arena, &now, error));
-    if (now.version != table->version) return STATUS_CONFLICT;
-    TRY(sql_catalog_write_statistics(txn, table->id, table, error));
+    TRY(sql_catalog_read_uncached(txn, table->object.id, arena, &now, error));
+    if (now.object.version != table->object.version) return STATUS_CONFLICT;
+    TRY(sql_catalog_write_statistics(txn, table->object.id, table, error));
     return txn_commit(txn, NULL);
 }
 

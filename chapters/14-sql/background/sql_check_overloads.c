@@ -8,18 +8,19 @@
 
 struct search {
     uint64_t database_id;
-    struct sql_catalog_tables all;
+    struct sql_catalog_objects all;
     struct arena *arena;
-    const struct sql_table **found;
+    const struct sql_stored_function **found;
 };
 
-static const struct sql_table *find_function(const struct search *search, const char *name,
-                                             const RoutineDescriptor *caller) {
+static const struct sql_stored_function *
+find_function(const struct search *search, const char *name, const RoutineDescriptor *caller) {
     for (size_t i = 0; i < search->all.count; i++) {
-        const struct sql_table *other = search->all.items[i];
-        if (other->function && other->database_id == search->database_id &&
-            other->id != caller->id && strcmp(other->function->name, name) == 0)
-            return other;
+        const struct sql_object *other = search->all.items[i];
+        const RoutineDescriptor *routine = sql_object_routine(other);
+        if (routine && other->database_id == search->database_id && other->id != caller->id &&
+            strcmp(routine->name, name) == 0)
+            return sql_object_function(other);
     }
     return NULL;
 }
@@ -45,12 +46,12 @@ static bool calls_overload(const void *arg, const struct sql_expr *node) {
     return false;
 }
 
-const struct sql_table *sql_check_find_overload(const struct sql_table *table,
-                                                const struct sql_index *index,
-                                                struct sql_catalog_tables all,
-                                                struct arena *arena) {
-    const struct sql_table *found = NULL;
-    struct search search = {table->database_id, all, arena, &found};
+const struct sql_stored_function *sql_check_find_overload(const struct sql_table *table,
+                                                          const struct sql_index *index,
+                                                          struct sql_catalog_objects all,
+                                                          struct arena *arena) {
+    const struct sql_stored_function *found = NULL;
+    struct search search = {table->object.database_id, all, arena, &found};
     sql_expr_find(index->bound_predicate, calls_overload, &search);
     for (uint32_t i = 0; i < index->column_count && !found; i++)
         sql_expr_find(index->columns[i].bound, calls_overload, &search);

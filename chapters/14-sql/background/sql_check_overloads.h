@@ -11,8 +11,9 @@
 
 /* The descriptor, among `all`, of a stored function whose name a function of this index calls
  * without pg_catalog; or NULL. `arena` is for scratch memory. */
-const struct sql_table *sql_check_find_overload(const struct sql_table *table,
-                                                const struct sql_index *index,
-                                                struct sql_catalog_tables all, struct arena *arena);
+const struct sql_stored_function *sql_check_find_overload(const struct sql_table *table,
+                                                          const struct sql_index *index,
+                                                          struct sql_catalog_objects all,
+                                                          struct arena *arena);
 
 #endif

@@ -76,9 +76,9 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     return wire;
 }
 
-static ProtobufCBinaryData pack_domain(const struct sql_table *domain, struct arena *arena) {
+static ProtobufCBinaryData pack_domain(const struct sql_domain *domain, struct arena *arena) {
     struct buf bytes = BUF_INIT;
-    sql_table_encode(domain, &bytes);
+    sql_object_encode(&domain->object, &bytes);
     struct slice copy = arena_dup_slice(arena, buf_slice(&bytes));
     buf_deinit(&bytes);
     return rpc_bytes(copy);
@@ -206,39 +206,26 @@ static ForeignKeyDescriptor *pack_foreign_key(const struct sql_foreign_key *key,
     return wire;
 }
 
-/* An object that is no relation is stored like a table: with a hidden primary key, and with its
- * definition among the copies. */
-static const struct sql_table *to_stored_form(const struct sql_table *object, struct arena *arena) {
-    const struct sql_kind *kind = sql_kind(object->kind);
-    struct sql_table *stored = arena_dup(arena, object, sizeof(*object));
-    stored->next_column_id = 1;
-    sql_table_use_hidden_key(arena, stored);
-    stored->next_column_id = object->next_column_id;
-    stored->index_count = 1;
-    if (kind->put_definition) kind->put_definition(arena, stored);
-    return stored;
-}
-
 void sql_table_encode(const struct sql_table *table, struct buf *out) {
     struct arena arena;
     arena_init(&arena, 0);
-    if (!sql_is_relation(table)) table = to_stored_form(table, &arena);
+
     TableDescriptor wire = TABLE_DESCRIPTOR__INIT;
-    wire.id = table->id;
-    wire.version = table->version;
-    wire.database_id = table->database_id;
-    wire.unicode = table->unicode;
-    wire.acl = sql_acl_pack(&table->acl, &arena);
-    wire.name = text_of(table->name);
-    wire.schema = text_of(table->schema);
-    wire.kind = table->kind;
+    wire.id = table->object.id;
+    wire.version = table->object.version;
+    wire.database_id = table->object.database_id;
+    wire.unicode = table->object.unicode;
+    wire.acl = sql_acl_pack(&table->object.acl, &arena);
+    wire.name = text_of(table->object.name);
+    wire.schema = text_of(table->object.schema);
+    wire.kind = table->object.kind;
     wire.query = text_of(table->query);
     wire.renames = table->renames;
     wire.unpopulated = table->unpopulated;
     wire.needs_keys = table->needs_keys;
-    wire.comment = text_of(table->comment);
-    wire.n_uses = table->use_count;
-    wire.uses = (uint64_t *)(uintptr_t)table->uses;
+    wire.comment = text_of(table->object.comment);
+    wire.n_uses = table->object.use_count;
+    wire.uses = (uint64_t *)(uintptr_t)table->object.uses;
     wire.storage_id = table->storage_id;
     wire.hash_shards = table->hash_shards;
     wire.spread_shards = table->spread_shards;
@@ -267,7 +254,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
         wire.indexes[i - 1] = pack_index(table, &table->indexes[i], &arena);
     wire.next_index_id = table->next_index_id;
     wire.rows = table->rows;
-    pack_copies(&table->copies, &arena, &wire);
+    pack_copies(&table->object.copies, &arena, &wire);
     wire.triggers = table->triggers;
     wire.n_triggers = table->trigger_count;
     wire.n_checks = table->check_count;
@@ -281,6 +268,23 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.n_referrers = table->referrer_count;
     wire.referrers = (uint64_t *)(uintptr_t)table->referrers;
     table_descriptor__pack(&wire, buf_extend(out, table_descriptor__get_packed_size(&wire)));
+    arena_deinit(&arena);
+}
+
+/* An object that is no relation is stored like a table: with a hidden primary key, and with its
+ * definition among the copies. */
+void sql_object_encode(const struct sql_object *object, struct buf *out) {
+    const struct sql_kind *kind = sql_kind(object->kind);
+    struct sql_table stored = *SQL_PARTS(object);
+    struct arena arena = {0};
+    if (!sql_is_relation(object)) {
+        stored.next_column_id = 1;
+        sql_table_use_hidden_key(&arena, &stored);
+        stored.next_column_id = 0;
+        stored.index_count = 1;
+    }
+    if (kind->put_definition) kind->put_definition(&arena, object, &stored.object.copies);
+    sql_table_encode(&stored, out);
     arena_deinit(&arena);
 }
 
@@ -439,19 +443,27 @@ static bool copy_enums(const TableDescriptor *wire, struct arena *arena, struct 
                               (uint32_t)from->n_values,        NULL};
         if (!sql_type_is_enum(enums[i].type)) return false;
     }
-    table->copies.enums = enums;
-    table->copies.enum_count = (uint32_t)wire->n_enums;
+    table->object.copies.enums = enums;
+    table->object.copies.enum_count = (uint32_t)wire->n_enums;
     return true;
+}
+
+static enum status report_damage(struct sql_error *error) {
+    sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
+    return STATUS_CORRUPT;
 }
 
 /* A domain holds no copy of another, so this recurses only once. */
 static enum status copy_domains(const TableDescriptor *wire, struct arena *arena,
                                 struct sql_table *table, struct sql_error *error) {
-    for (size_t i = 0; sql_kind_may_embed(table->kind, AST_DOMAIN) && i < wire->n_enums; i++) {
+    for (size_t i = 0; sql_kind_may_embed(table->object.kind, AST_DOMAIN) && i < wire->n_enums;
+         i++) {
         if (wire->enums[i]->domain.len == 0) continue;
-        struct sql_table *domain = ARENA_NEW(arena, struct sql_table);
-        TRY(sql_table_decode(rpc_slice(wire->enums[i]->domain), arena, domain, error));
-        SQL_EDIT(struct sql_enum, table->copies.enums[i])->domain = domain;
+        struct sql_object *domain;
+        TRY(sql_object_decode(rpc_slice(wire->enums[i]->domain), arena, &domain, error));
+        if (domain->kind != AST_DOMAIN) return report_damage(error);
+        SQL_EDIT(struct sql_enum, table->object.copies.enums[i])->domain =
+            sql_object_domain(domain);
     }
     return STATUS_OK;
 }
@@ -467,18 +479,19 @@ static void *copy_message(const ProtobufCMessage *message, struct arena *arena) 
 
 static bool copy_routines(const TableDescriptor *wire, struct arena *arena,
                           struct sql_table *table) {
-    table->copies.routine_count = (uint32_t)wire->n_routines;
+    table->object.copies.routine_count = (uint32_t)wire->n_routines;
     table->trigger_count = (uint32_t)wire->n_triggers;
-    table->copies.routines = ARENA_ARRAY(arena, RoutineDescriptor *, wire->n_routines);
+    table->object.copies.routines = ARENA_ARRAY(arena, RoutineDescriptor *, wire->n_routines);
     table->triggers = ARENA_ARRAY(arena, TriggerDescriptor *, wire->n_triggers);
     for (size_t i = 0; i < wire->n_routines; i++) {
-        table->copies.routines[i] = copy_message(&wire->routines[i]->base, arena);
-        if (!table->copies.routines[i]) return false;
+        table->object.copies.routines[i] = copy_message(&wire->routines[i]->base, arena);
+        if (!table->object.copies.routines[i]) return false;
     }
     for (size_t i = 0; i < wire->n_triggers; i++) {
         table->triggers[i] = copy_message(&wire->triggers[i]->base, arena);
         uint64_t function_id = wire->triggers[i]->function_id;
-        if (!table->triggers[i] || (function_id != 0 && !sql_table_routine(table, function_id)))
+        if (!table->triggers[i] ||
+            (function_id != 0 && !sql_object_find_routine(&table->object, function_id)))
             return false;
     }
     return true;
@@ -547,22 +560,20 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
         if (wire->key[i] >= wire->n_columns) return false;
         key[i] = wire->key[i];
     }
-    table->function = NULL;
-    table->type = NULL;
-    table->id = wire->id;
-    table->version = wire->version;
-    table->database_id = wire->database_id;
-    table->unicode = wire->unicode;
-    table->acl = sql_acl_unpack(wire->acl, arena);
-    table->schema = arena_strdup(arena, wire->schema);
-    table->kind = (enum ast_relation_kind)wire->kind;
+    table->object.id = wire->id;
+    table->object.version = wire->version;
+    table->object.database_id = wire->database_id;
+    table->object.unicode = wire->unicode;
+    table->object.acl = sql_acl_unpack(wire->acl, arena);
+    table->object.schema = arena_strdup(arena, wire->schema);
+    table->object.kind = (enum ast_relation_kind)wire->kind;
     table->query = text_or_null(wire->query, arena);
     table->renames = wire->renames;
     table->unpopulated = wire->unpopulated;
     table->needs_keys = wire->needs_keys;
-    table->comment = text_or_null(wire->comment, arena);
-    table->uses = arena_dup(arena, wire->uses, wire->n_uses * sizeof *wire->uses);
-    table->use_count = (uint32_t)wire->n_uses;
+    table->object.comment = text_or_null(wire->comment, arena);
+    table->object.uses = arena_dup(arena, wire->uses, wire->n_uses * sizeof *wire->uses);
+    table->object.use_count = (uint32_t)wire->n_uses;
     table->storage_id = wire->storage_id;
     table->hash_shards = (uint8_t)wire->hash_shards;
     table->spread_shards = (uint8_t)wire->spread_shards;
@@ -573,7 +584,7 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->leader_region = text_or_null(wire->leader_region, arena);
     table->owner_id = wire->owner_id;
     table->owner_column_id = wire->owner_column_id;
-    table->name = arena_strdup(arena, wire->name);
+    table->object.name = arena_strdup(arena, wire->name);
     table->key = key;
     table->key_count = (uint32_t)wire->n_key;
     table->key_name = text_or_null(wire->key_name, arena);
@@ -583,21 +594,6 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     copy_checks(wire, arena, table);
     if (!copy_enums(wire, arena, table) || !copy_foreign_keys(wire, arena, table)) return false;
     return copy_routines(wire, arena, table) && copy_indexes(wire, arena, table);
-}
-
-static enum status report_damage(struct sql_error *error) {
-    sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
-    return STATUS_CORRUPT;
-}
-
-/* Reverses to_stored_form. */
-static enum status from_stored_form(struct arena *arena, struct sql_table *object,
-                                    struct sql_error *error) {
-    const struct sql_kind *kind = sql_kind(object->kind);
-    object->column_count--;
-    object->key_count = object->index_count = 0;
-    if (!kind->take_definition || kind->take_definition(arena, object)) return STATUS_OK;
-    return report_damage(error);
 }
 
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
@@ -615,12 +611,29 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     TRY(status);
     if (!valid) return report_damage(error);
     TRY(sql_bind_rules(arena, out, error));
-    if (!sql_is_relation(out)) return from_stored_form(arena, out, error);
+    if (!sql_is_relation(&out->object)) { /* its hidden key exists only in the stored form */
+        out->column_count--;
+        out->key_count = out->index_count = 0;
+        return STATUS_OK;
+    }
     TRY(sql_bind_indexes(arena, out, error));
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
     SQL_EDIT(struct sql_index, out->indexes[0])->clustered = clustered;
     return STATUS_OK;
+}
+
+enum status sql_object_decode(struct slice bytes, struct arena *arena, struct sql_object **out,
+                              struct sql_error *error) {
+    struct sql_table *stored = ARENA_NEW(arena, struct sql_table);
+    TRY(sql_table_decode(bytes, arena, stored, error));
+    *out = &stored->object;
+    if (sql_is_relation(*out)) return STATUS_OK;
+    const struct sql_kind *kind = sql_kind(stored->object.kind);
+    *out = arena_zalloc(arena, kind->size_bytes);
+    **out = stored->object;
+    if (!kind->take_definition || kind->take_definition(stored, *out)) return STATUS_OK;
+    return report_damage(error);
 }
 
 static bool begins(const char *text, const char *prefix) {

@@ -6,9 +6,14 @@
 #include "sql_catalog.h"
 #include "sql_error.h"
 
-/* All that the table says, its ids too. */
-void sql_table_encode(const struct sql_table *table, struct buf *out);
+/* All that the object says, its ids too. */
+void sql_object_encode(const struct sql_object *object, struct buf *out);
 /* Everything lives in `arena`, the expressions of indexes and rules bound. CORRUPT. */
+enum status sql_object_decode(struct slice bytes, struct arena *arena, struct sql_object **out,
+                              struct sql_error *error) MUST_CHECK;
+
+/* The same for a relation. Any other object is decoded to its parts (sql_object_parts). */
+void sql_table_encode(const struct sql_table *table, struct buf *out);
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) MUST_CHECK;
 

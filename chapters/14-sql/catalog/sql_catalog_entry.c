@@ -23,14 +23,15 @@ bool catalog_entry_is_usable(const struct sql_catalog_view *view,
 
 void catalog_entry_expect(struct txn *txn, const struct sql_catalog_entry *entry) {
     uint8_t bytes[TABLE_PREFIX_BYTES];
-    struct slice prefix = catalog_table_prefix(&entry->table, bytes);
-    txn_expect_version(txn, prefix, entry->table.version, entry->until);
+    struct slice prefix = catalog_table_prefix(entry->object, bytes);
+    txn_expect_version(txn, prefix, entry->object->version, entry->until);
 }
 
 /* Up to when the transaction knows the entry to be valid; 0 if it went on to another version. */
 static hlc_timestamp confirmed_until(const struct txn *txn, const struct sql_catalog_entry *entry) {
     uint8_t bytes[TABLE_PREFIX_BYTES];
-    return txn_version_since(txn, catalog_table_prefix(&entry->table, bytes), entry->table.version);
+    return txn_version_since(txn, catalog_table_prefix(entry->object, bytes),
+                             entry->object->version);
 }
 
 static void set_until(const struct sql_catalog_view *view, struct sql_catalog_entry *entry,

@@ -4,21 +4,22 @@
 static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum_key key,
                                   const struct sql_enum **out, struct sql_error *error) {
     struct sql_catalog_pins *pins = view->pins;
-    const struct sql_table *table;
+    const struct sql_object *object;
     for (size_t i = pins && (key.schema || !key.name) ? pins->count : 0; i > 0; i--) {
-        table = sql_catalog_pinned_at(pins, i - 1);
-        *out = table->type ? sql_enum_search(table->type, 1, key) : NULL;
-        if (!*out) *out = sql_copies_find_type(&table->copies, key);
+        object = sql_catalog_pinned_at(pins, i - 1);
+        const struct sql_enum *type = sql_object_type(object);
+        *out = type ? sql_enum_search(type, 1, key) : NULL;
+        if (!*out) *out = sql_copies_find_type(&object->copies, key);
         if (*out) return STATUS_OK;
     }
     if (!pins) view->pins = &view->used;
     enum status status =
-        key.name ? sql_catalog_view_find(view, key.schema, key.name, &table, error)
-                 : sql_catalog_view_find_id(view, sql_table_id(key.type), &table, error);
+        key.name ? sql_catalog_view_find(view, key.schema, key.name, &object, error)
+                 : sql_catalog_view_find_object(view, sql_table_id(key.type), &object, error);
     view->pins = pins;
     TRY(status);
-    *out = table->type;
-    return table->type && table->database_id == view->database_id ? STATUS_OK : STATUS_NOT_FOUND;
+    *out = sql_object_type(object);
+    return *out && object->database_id == view->database_id ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 enum status sql_catalog_find_enum(struct sql_catalog_view *view, struct sql_enum_key key,

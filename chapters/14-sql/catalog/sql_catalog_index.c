@@ -6,16 +6,17 @@
 
 enum status sql_catalog_name_index(struct sql_catalog_view *view, const struct sql_table *table,
                                    const struct sql_index *index, struct sql_error *error) {
-    struct sql_catalog_name what = {table->id, index->id};
+    struct sql_catalog_name what = {table->object.id, index->id};
     struct sql_catalog_name other;
     if (index->name == NULL) return STATUS_OK;
-    enum status status = sql_catalog_read_name(view, table->schema, index->name, &other, error);
+    enum status status =
+        sql_catalog_read_name(view, table->object.schema, index->name, &other, error);
     if (status == STATUS_OK) {
         return sql_error_set(error, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
                              index->name);
     }
     if (status != STATUS_NOT_FOUND) return status;
-    return sql_catalog_write_name(view, table->schema, index->name, &what, error);
+    return sql_catalog_write_name(view, table->object.schema, index->name, &what, error);
 }
 
 enum status sql_catalog_name_indexes(struct sql_catalog_view *view, const struct sql_table *table,
@@ -29,7 +30,8 @@ enum status sql_catalog_unname_indexes(struct sql_catalog_view *view, const stru
                                        struct sql_error *error) {
     for (uint32_t i = 0; i < table->index_count; i++) {
         const char *name = table->indexes[i].name;
-        if (name != NULL) TRY(sql_catalog_write_name(view, table->schema, name, NULL, error));
+        if (name != NULL)
+            TRY(sql_catalog_write_name(view, table->object.schema, name, NULL, error));
     }
     return STATUS_OK;
 }
@@ -61,7 +63,7 @@ enum status sql_catalog_add_index(struct sql_catalog_view *view, const struct sq
     if (added->replaces == 0) TRY(sql_catalog_name_index(view, table, added, error));
     /* The build stores *changed with its statistics, so it needs the index's types and
      * functions. */
-    TRY(sql_catalog_link(view, arena, changed, &(struct sql_dependencies){0}, error));
+    TRY(sql_catalog_link(view, arena, &changed->object, &(struct sql_dependencies){0}, error));
     return sql_catalog_change_table(view, changed, error);
 }
 
@@ -94,14 +96,14 @@ static enum status refuse_referred(struct sql_catalog_view *view, const struct s
         TRY(sql_catalog_read_uncached(view->txn, table->referrers[i], arena, &child, error));
         for (uint32_t k = 0; k < child.foreign_key_count; k++) {
             const struct sql_foreign_key *key = &child.foreign_keys[k];
-            if (key->parent_id != table->id || !index_serves(table, index, key) ||
+            if (key->parent_id != table->object.id || !index_serves(table, index, key) ||
                 sql_catalog_referred_index(table, key, index))
                 continue;
             (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                                 "cannot drop index %s because other objects depend on it",
                                 index->name);
             sql_error_detail(error, "constraint %s on table %s depends on index %s", key->name,
-                             child.name, index->name);
+                             child.object.name, index->name);
             sql_error_hint(error, "Use DROP ... CASCADE to drop the dependent objects too.");
             return STATUS_INVALID;
         }
@@ -112,7 +114,8 @@ static enum status refuse_referred(struct sql_catalog_view *view, const struct s
 enum status sql_catalog_forget_index(struct sql_catalog_view *view, const struct sql_table *table,
                                      uint32_t index, struct sql_error *error) {
     struct sql_catalog_name entries = {sql_table_storage(table), table->indexes[index].id};
-    TRY(sql_catalog_write_name(view, table->schema, table->indexes[index].name, NULL, error));
+    TRY(sql_catalog_write_name(view, table->object.schema, table->indexes[index].name, NULL,
+                               error));
     return index == 0 ? STATUS_OK : sql_catalog_note_dropped(view, entries, error);
 }
 
@@ -124,6 +127,6 @@ enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct s
         if (table->indexes[i].replaces == gone->id) return sql_alter_refuse_busy(table, error);
     TRY(refuse_referred(view, table, gone, arena, error));
     TRY(sql_catalog_forget_index(view, table, index, error));
-    sql_table_remove(arena, changed, (struct sql_part){table->id, SQL_PART_INDEX, index});
+    sql_table_remove(arena, changed, (struct sql_part){table->object.id, SQL_PART_INDEX, index});
     return sql_catalog_change_table(view, changed, error);
 }

@@ -38,19 +38,19 @@ void catalog_put_names_prefix(struct buf *out, uint64_t database_id);
 void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *schema,
                           const char *name);
 /* The result borrows `out`. */
-struct slice catalog_table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]);
+struct slice catalog_table_prefix(const struct sql_object *object, uint8_t out[TABLE_PREFIX_BYTES]);
 struct sql_catalog_name catalog_decode_name(struct slice value);
 
 /* Raises the table's fence (mvcc_fence.h), so that transactions with an older descriptor fail. Also
  * evicts the table from this node's cache when the transaction ends. */
-void catalog_raise_fence(struct sql_catalog_view *view, const struct sql_table *table);
+void catalog_raise_fence(struct sql_catalog_view *view, const struct sql_object *object);
 /* Evicts what is cached under the name when the transaction ends. It may be a table that another
  * node has dropped or renamed. */
 void catalog_evict_name(struct sql_catalog_view *view, const char *schema, const char *name);
 /* Evicts every descriptor that the view's transaction has used. */
 void catalog_evict_used(const struct sql_catalog_view *view);
 /* Evicts a cached descriptor that is older than `now`. */
-void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_table *now);
+void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_object *now);
 /* Decodes a value of KEY_STATISTICS. Only the ID, columns and row count of *out may be used.
  * Returns CORRUPT if the bytes are malformed. */
 enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,

@@ -98,7 +98,7 @@ static enum status renew_descriptors(struct sql_catalog_view *view,
                                      const struct sql_listed_name *listed,
                                      struct sql_error *error) {
     struct sql_catalog_pins pins = {0}, *outer = view->pins;
-    const struct sql_table *found;
+    const struct sql_object *found;
     enum status status = STATUS_OK;
     bool moved;
     view->pins = &pins;

@@ -13,14 +13,16 @@ struct collector {
     const struct sql_graph *graph;
     struct sql_catalog_view *view;
     struct sql_dependencies list;
-    const struct sql_table *table;
-    struct sql_part part; /* whose dependencies are being added */
+    const struct sql_object *object;
+    const struct sql_table *table; /* its parts (sql_object_parts) */
+    struct sql_part part;          /* whose dependencies are being added */
     struct arena *arena;
     struct sql_error *error;
 };
 
 static int compare_ids(const void *id, const void *node) {
-    uint64_t left = *(const uint64_t *)id, right = ((const struct sql_graph_node *)node)->table->id;
+    uint64_t left = *(const uint64_t *)id,
+             right = ((const struct sql_graph_node *)node)->object->id;
     return (left > right) - (left < right);
 }
 
@@ -29,13 +31,13 @@ struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id
 }
 
 static void begin(struct collector *c, enum sql_part_kind kind, uint32_t place) {
-    c->part = (struct sql_part){c->table->id, kind, place};
+    c->part = (struct sql_part){c->object->id, kind, place};
 }
 
 static void add(struct collector *c, struct sql_part referenced, enum sql_strength strength) {
     struct sql_graph_node *node = c->graph ? sql_graph_find(c->graph, referenced.id) : NULL;
     struct sql_dependencies *list = node ? &node->dependents : &c->list;
-    if (c->graph ? !node : referenced.id == c->table->id) return;
+    if (c->graph ? !node : referenced.id == c->object->id) return;
     for (size_t i = list->count; i-- > 0 && sql_part_contains(c->part, list->items[i].dependent);) {
         if (list->items[i].strength == strength &&
             sql_part_contains(list->items[i].referenced, referenced))
@@ -61,15 +63,15 @@ static void add_columns(struct collector *c, const struct sql_table *table, cons
     for (size_t i = 0; i < count; i++) {
         for (uint32_t place = 0; place < table->column_count; place++) {
             if (table->columns[place].id == ids[i])
-                add(c, (struct sql_part){table->id, SQL_PART_COLUMN, place}, strength);
+                add(c, (struct sql_part){table->object.id, SQL_PART_COLUMN, place}, strength);
         }
     }
 }
 
 /* Of all the parts of a table that use a column, only a generated column needs CASCADE. */
 static void add_own_column(struct collector *c, uint32_t place) {
-    if (!sql_is_relation(c->table)) return; /* a domain's column is no part of its own */
-    add(c, (struct sql_part){c->table->id, SQL_PART_COLUMN, place},
+    if (!sql_is_relation(c->object)) return; /* a domain's column is no part of its own */
+    add(c, (struct sql_part){c->object->id, SQL_PART_COLUMN, place},
         c->part.kind == SQL_PART_COLUMN ? SQL_DEPENDS_NORMAL : SQL_DEPENDS_AUTO);
 }
 
@@ -91,14 +93,15 @@ static enum status visit_name(void *arg, const struct ast_expr *node) {
     const struct sql_table *table = c->table;
     if (node->kind == AST_CAST && node->type->schema) {
         struct sql_enum_key key = {.schema = node->type->schema, .name = node->type->name};
-        const struct sql_enum *type = sql_copies_find_type(&table->copies, key);
+        const struct sql_enum *type = sql_copies_find_type(&table->object.copies, key);
         return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
     }
     /* A function may embed a domain, so a domain lists the functions of its default in `uses`. */
-    if (node->kind != AST_CALL || !node->schema || !sql_kind_may_embed(table->kind, AST_FUNCTION))
+    if (node->kind != AST_CALL || !node->schema ||
+        !sql_kind_may_embed(table->object.kind, AST_FUNCTION))
         return STATUS_OK;
-    const RoutineDescriptor *copy =
-        sql_find_pinned_copy(table->copies.routines, table->copies.routine_count, node);
+    const RoutineDescriptor *copy = sql_find_pinned_copy(table->object.copies.routines,
+                                                         table->object.copies.routine_count, node);
     return add_named(c, copy ? copy->id : 0, node->schema,
                      sql_slot_key(c->arena, node->name, node->slot));
 }
@@ -116,7 +119,7 @@ static enum status collect_rule(struct collector *c, const struct sql_text *rule
     if (c->part.kind == SQL_PART_DEFAULT) {
         const char *rest = *rule->text;
         add_own_column(c, c->part.place);
-        if (!sql_is_relation(c->table)) begin(c, SQL_PART_WHOLE, 0);
+        if (!sql_is_relation(c->object)) begin(c, SQL_PART_WHOLE, 0);
         for (uint64_t id = c->table->columns[c->part.place].sequence_id; id != 0;
              id = sql_default_next_relation(&rest))
             add(c, sql_whole(id), SQL_DEPENDS_NORMAL);
@@ -158,16 +161,18 @@ static void collect_keys(struct collector *c) {
         begin(c, SQL_PART_FOREIGN_KEY, i);
         add_columns(c, table, key->column_ids, key->column_count, SQL_DEPENDS_AUTO);
         if (!node) continue;
-        const struct sql_table *parent = node->table;
+        const struct sql_table *parent = sql_object_table(node->object);
         const struct sql_index *index = sql_catalog_referred_index(parent, key, NULL);
         add_columns(c, parent, key->parent_column_ids, key->column_count, SQL_DEPENDS_NORMAL);
         if (!index) continue;
         bool replaceable = sql_catalog_referred_index(parent, key, index) != NULL;
-        add(c, (struct sql_part){parent->id, SQL_PART_INDEX, (uint32_t)(index - parent->indexes)},
+        add(c,
+            (struct sql_part){parent->object.id, SQL_PART_INDEX,
+                              (uint32_t)(index - parent->indexes)},
             replaceable ? SQL_DEPENDS_REPLACEABLE : SQL_DEPENDS_NORMAL);
         for (uint32_t k = 0; replaceable && k < index->included_count; k++) {
             if (always_included(parent, key, index->included[k]))
-                add(c, (struct sql_part){parent->id, SQL_PART_COLUMN, index->included[k]},
+                add(c, (struct sql_part){parent->object.id, SQL_PART_COLUMN, index->included[k]},
                     SQL_DEPENDS_NORMAL);
         }
     }
@@ -177,12 +182,13 @@ static void collect_owner(struct collector *c) {
     const struct sql_table *sequence = c->table;
     const struct sql_graph_node *owner =
         c->graph ? sql_graph_find(c->graph, sequence->owner_id) : NULL;
+    const struct sql_table *table = owner ? SQL_PARTS(owner->object) : NULL;
     const struct sql_table_column *column =
-        owner ? sql_table_public_column(owner->table, sequence->owner_column_id) : NULL;
+        owner ? sql_table_public_column(table, sequence->owner_column_id) : NULL;
     bool identity =
-        column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->id;
+        column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->object.id;
     if (owner)
-        add_columns(c, owner->table, &sequence->owner_column_id, 1,
+        add_columns(c, table, &sequence->owner_column_id, 1,
                     identity ? SQL_DEPENDS_INTERNAL : SQL_DEPENDS_AUTO);
     else
         add(c, sql_whole(sequence->owner_id), SQL_DEPENDS_AUTO);
@@ -191,18 +197,18 @@ static void collect_owner(struct collector *c) {
 /* Only this and a kind's list_needs know where a descriptor refers to others. */
 static enum status collect(struct collector *c) {
     const struct sql_table *table = c->table;
-    struct sql_texts texts = sql_table_texts(c->arena, table);
+    struct sql_texts texts = sql_object_texts(c->arena, c->object);
     struct sql_needs needs = {0};
     begin(c, SQL_PART_WHOLE, 0);
-    add_objects(c, table->uses, table->use_count, SQL_DEPENDS_NORMAL);
+    add_objects(c, table->object.uses, table->object.use_count, SQL_DEPENDS_NORMAL);
     if (table->owner_id != 0) collect_owner(c);
-    if (sql_kind(table->kind)->list_needs)
-        sql_kind(table->kind)->list_needs(c->arena, table, &needs);
+    if (sql_kind(table->object.kind)->list_needs)
+        sql_kind(table->object.kind)->list_needs(c->arena, c->object, &needs);
     for (size_t i = 0; i < needs.count; i++)
         add(c, sql_whole(needs.items[i].id), needs.items[i].strength);
     for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
         const struct sql_table_column *column = &table->columns[i];
-        if (!table->query && sql_is_relation(table)) begin(c, SQL_PART_COLUMN, i);
+        if (!table->query && sql_is_relation(&table->object)) begin(c, SQL_PART_COLUMN, i);
         add_type(c, column->domain ? column->domain : column->type.type);
     }
     for (size_t i = 0; i < texts.count; i++)
@@ -220,27 +226,32 @@ static enum status collect(struct collector *c) {
     return sql_arena_check(c->arena, c->error);
 }
 
-enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables tables,
+enum status sql_graph_build(struct arena *arena, struct sql_catalog_objects tables,
                             struct sql_graph *out, struct sql_error *error) {
-    static const struct sql_table public = {
-        .kind = AST_SCHEMA, .id = SQL_PUBLIC_SCHEMA_ID, .schema = "", .name = "public"};
-    const struct sql_table **schemas =
-        ARENA_ARRAY(arena, const struct sql_table *, tables.count + 1);
+    static const struct sql_schema public = {.object.kind = AST_SCHEMA,
+                                             .object.id = SQL_PUBLIC_SCHEMA_ID,
+                                             .object.schema = "",
+                                             .object.name = "public"};
+    const struct sql_object **schemas =
+        ARENA_ARRAY(arena, const struct sql_object *, tables.count + 1);
     size_t schema_count = 0;
     out->count = tables.count + 1;
     out->nodes = ARENA_ARRAY(arena, struct sql_graph_node, out->count);
     for (size_t i = 0; i < out->count; i++) {
-        const struct sql_table *table = out->nodes[i].table =
-            i < tables.count ? tables.items[i] : &public;
-        assert(i == 0 || out->nodes[i - 1].table->id <= table->id);
-        if (table->kind == AST_SCHEMA) schemas[schema_count++] = table;
+        const struct sql_object *object = out->nodes[i].object =
+            i < tables.count ? tables.items[i] : &public.object;
+        assert(i == 0 || out->nodes[i - 1].object->id <= object->id);
+        if (object->kind == AST_SCHEMA) schemas[schema_count++] = object;
     }
     for (size_t i = 0; i < tables.count; i++) {
-        struct collector c = {
-            .graph = out, .table = tables.items[i], .arena = arena, .error = error};
+        struct collector c = {.graph = out,
+                              .object = tables.items[i],
+                              .table = SQL_PARTS(tables.items[i]),
+                              .arena = arena,
+                              .error = error};
         begin(&c, SQL_PART_WHOLE, 0);
         for (size_t s = 0; s < schema_count; s++) {
-            if (strcmp(schemas[s]->name, c.table->schema) == 0)
+            if (strcmp(schemas[s]->name, c.object->schema) == 0)
                 add(&c, sql_whole(schemas[s]->id), SQL_DEPENDS_NORMAL);
         }
         (void)pace_step(arena_pace(arena), schema_count + c.table->column_count);
@@ -251,26 +262,28 @@ enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables table
 
 /* ---- embedded copies ------------------------------------------------------------------------- */
 
-static enum status embed(struct collector *c, struct sql_table *table, uint64_t id) {
+static enum status embed(struct collector *c, struct sql_object *user, uint64_t id) {
     struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(id)};
-    struct sql_table object = {0};
-    if (sql_table_routine(table, id) || sql_copies_find_type(&table->copies, key)) return STATUS_OK;
-    TRY(sql_catalog_read_uncached(c->view->txn, id, c->arena, &object, c->error));
-    if (!sql_kind_may_embed(table->kind, object.kind)) return STATUS_NOT_FOUND;
-    sql_kind(object.kind)->embed(c->arena, &object, &table->copies);
+    const struct sql_object *used;
+    if (sql_object_find_routine(user, id) || sql_copies_find_type(&user->copies, key))
+        return STATUS_OK;
+    TRY(sql_catalog_read_object(c->view->txn, id, c->arena, &used, c->error));
+    if (!sql_kind_may_embed(user->kind, used->kind)) return STATUS_NOT_FOUND;
+    sql_kind(used->kind)->embed(c->arena, used, &user->copies);
     return STATUS_OK;
 }
 
 enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
-                             struct sql_table *table, struct sql_dependencies *out,
+                             struct sql_object *object, struct sql_dependencies *out,
                              struct sql_error *error) {
-    struct collector c = {.view = view, .table = table, .arena = arena, .error = error};
+    struct collector c = {
+        .view = view, .object = object, .table = SQL_PARTS(object), .arena = arena, .error = error};
     enum status status = collect(&c);
     *out = c.list;
-    table->copies = (struct sql_copies){0};
+    object->copies = (struct sql_copies){0};
     for (size_t i = 0; i < out->count && status == STATUS_OK; i++) {
         if (out->items[i].strength == SQL_DEPENDS_EMBEDDED)
-            status = embed(&c, table, out->items[i].referenced.id);
+            status = embed(&c, object, out->items[i].referenced.id);
     }
     return status == STATUS_NOT_FOUND ? sql_error_from_status(error, STATUS_CONFLICT) : status;
 }

@@ -21,9 +21,9 @@ struct sql_dependencies {
 };
 
 struct sql_graph_node {
-    const struct sql_table *table;
+    const struct sql_object *object;
     struct sql_dependencies dependents; /* of the object and its parts, in order of their IDs */
-    struct sql_table *changed;          /* for the caller: its new descriptor, or NULL */
+    struct sql_object *changed;         /* for the caller: its new descriptor, or NULL */
     bool dropped;                       /* for the caller */
 };
 
@@ -36,7 +36,7 @@ struct sql_graph {
 };
 
 /* The dependencies among decoded descriptors, which are in order of IDs. Lives in the arena. */
-enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables tables,
+enum status sql_graph_build(struct arena *arena, struct sql_catalog_objects tables,
                             struct sql_graph *out, struct sql_error *error) MUST_CHECK;
 /* NULL if there is none. */
 struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id);
@@ -46,7 +46,7 @@ struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id
  * descriptor can thus be decoded without further reads, and its fence covers its types and
  * functions. Returns CONFLICT if one of the objects has been dropped. May suspend. */
 enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
-                             struct sql_table *table, struct sql_dependencies *out,
+                             struct sql_object *object, struct sql_dependencies *out,
                              struct sql_error *error) MUST_CHECK;
 
 #endif

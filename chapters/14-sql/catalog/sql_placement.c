@@ -13,7 +13,7 @@ enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards */
 
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) {
-    struct slice key = SQL_CATALOG_KEY(KEY_PLACEMENT, table->id);
+    struct slice key = SQL_CATALOG_KEY(KEY_PLACEMENT, table->object.id);
     struct buf value = BUF_INIT;
     struct error lower;
     put_varint(&value, sql_table_storage(table));

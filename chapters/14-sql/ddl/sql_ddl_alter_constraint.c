@@ -10,7 +10,7 @@ static enum status refuse_constraint(struct alter *alter, const char *wanted) {
     bool exists = alter_has_constraint(alter->table, name);
     return sql_error_set(alter->ddl->error,
                          exists ? SQLSTATE_WRONG_OBJECT_TYPE : SQLSTATE_UNDEFINED_OBJECT,
-                         "constraint \"%s\" of relation \"%s\" %s", name, alter->table->name,
+                         "constraint \"%s\" of relation \"%s\" %s", name, alter->table->object.name,
                          exists ? wanted : "does not exist");
 }
 
@@ -18,8 +18,8 @@ static enum status refuse_constraint(struct alter *alter, const char *wanted) {
 static enum status save(struct alter *alter, const struct sql_table *changed) {
     struct ddl *ddl = alter->ddl;
     if (alter->action->kind != AST_VALIDATE_CONSTRAINT) return alter_save(alter, changed);
-    TRY(sql_catalog_amend_table(ddl->catalog, changed, ddl->error));
-    return sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error);
+    TRY(sql_catalog_amend_object(ddl->catalog, &changed->object, ddl->error));
+    return sql_catalog_view_read_id(ddl->catalog, changed->object.id, &alter->table, ddl->error);
 }
 
 static enum status save_foreign_key(struct alter *alter, int number,
@@ -43,7 +43,7 @@ static enum status read_committed(struct alter *alter, struct sql_table *out) {
     struct ddl *ddl = alter->ddl;
     struct txn *txn = txn_begin_beside(ddl->catalog->txn);
     enum status status =
-        sql_catalog_read_uncached(txn, alter->table->id, ddl->arena, out, ddl->error);
+        sql_catalog_read_uncached(txn, alter->table->object.id, ddl->arena, out, ddl->error);
     txn_free(txn);
     if (status != STATUS_OK || out->next_column_id != alter->table->next_column_id ||
         out->column_count != alter->table->column_count)
@@ -109,7 +109,8 @@ enum status alter_constraint_timing(struct alter *alter) {
     struct sql_foreign_key key = alter->table->foreign_keys[number];
     key.deferrable = alter->action->deferrable;
     key.deferred = alter->action->deferred;
-    if (key.parent_id != alter->table->id) { /* its writers go by the key too: raise its fence */
+    if (key.parent_id !=
+        alter->table->object.id) { /* its writers go by the key too: raise its fence */
         TRY(sql_catalog_view_read_id(ddl->catalog, key.parent_id, &parent, ddl->error));
         TRY(sql_catalog_change_table(ddl->catalog, parent, ddl->error));
     }
@@ -124,7 +125,7 @@ static enum status find_index(struct alter *alter, const char *name, uint32_t *n
     struct ddl *ddl = alter->ddl;
     struct sql_catalog_name found;
     enum status status =
-        sql_catalog_read_name(ddl->catalog, alter->table->schema, name, &found, ddl->error);
+        sql_catalog_read_name(ddl->catalog, alter->table->object.schema, name, &found, ddl->error);
     if (status == STATUS_NOT_FOUND) {
         return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "index \"%s\" does not exist",
                              name);
@@ -133,10 +134,10 @@ static enum status find_index(struct alter *alter, const char *name, uint32_t *n
     if (found.index_id == 0)
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not an index",
                              name);
-    if (found.table_id != alter->table->id) {
+    if (found.table_id != alter->table->object.id) {
         return sql_error_set(ddl->error, NOT_IN_PREREQUISITE_STATE,
                              "index \"%s\" does not belong to table \"%s\"", name,
-                             alter->table->name);
+                             alter->table->object.name);
     }
     for (*number = 0; alter->table->indexes[*number].id != found.index_id;)
         ++*number;
@@ -234,10 +235,11 @@ enum status alter_adopt_index(struct alter *alter) {
         ddl_notice(ddl, "00000",
                    "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"%s\" to \"%s\"",
                    key->index, name);
-        TRY(ddl_check_free(ddl, alter->table->schema, name, false, &is_free));
+        TRY(ddl_check_free(ddl, alter->table->object.schema, name, false, &is_free));
     }
     TRY(alter_refuse_taken(alter, name));
-    TRY(sql_catalog_write_name(ddl->catalog, alter->table->schema, key->index, NULL, ddl->error));
+    TRY(sql_catalog_write_name(ddl->catalog, alter->table->object.schema, key->index, NULL,
+                               ddl->error));
     return key->kind == AST_UNIQUE ? adopt_as_unique(alter, number, name)
                                    : adopt_as_primary(alter, number, name);
 }

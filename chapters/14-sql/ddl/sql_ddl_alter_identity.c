@@ -14,7 +14,7 @@ static enum status find_generated(struct alter *alter, const struct sql_table_co
     *out = NULL;
     const char *message =
         arena_printf(alter->ddl->arena, "column \"%s\" of relation \"%s\" is not %s column", name,
-                     alter->table->name, stored ? "a stored generated" : "an identity");
+                     alter->table->object.name, stored ? "a stored generated" : "an identity");
     if (!alter->action->if_exists) return sql_error_set(alter->ddl->error, "55000", "%s", message);
     ddl_notice(alter->ddl, "00000", "%s, skipping", message);
     return STATUS_OK;
@@ -38,8 +38,8 @@ static enum status save_generation(struct alter *alter, const struct sql_table_c
 enum status alter_sequence(struct alter *alter, const struct sql_table_column *column,
                            const struct ast_sequence_options *options) {
     struct sql_context *context = alter->ddl->context;
-    if (sql_path_temporary_node(alter->table->schema) == 0)
-        TRY(context->upcalls->lock.writers(context, alter->table->id, alter->ddl->error));
+    if (sql_path_temporary_node(alter->table->object.schema) == 0)
+        TRY(context->upcalls->lock.writers(context, alter->table->object.id, alter->ddl->error));
     return sql_sequence_alter(context, column->sequence_id, options, alter->ddl->error);
 }
 

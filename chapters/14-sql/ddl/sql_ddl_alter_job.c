@@ -69,7 +69,7 @@ static enum status show_columns(struct alter *alter, const struct sql_table *kno
     for (uint32_t i = 0; i < before->column_count; i++)
         adds_columns |= before->columns[i].state == SQL_WRITE_ONLY;
     if (!adds_columns) return save_states(alter, known);
-    TRY(ddl_read_graph(alter->ddl, before, &graph));
+    TRY(ddl_read_graph(alter->ddl, &before->object, &graph));
     TRY(save_states(alter, known));
     return ddl_keep_readers(alter->ddl, &graph, before, alter->table, NULL);
 }
@@ -113,8 +113,8 @@ static enum status note_default(struct stored_calls *calls, const struct ast_col
     enum status status =
         value ? STATUS_NOT_FOUND : sql_build_find_enum(calls->build, key, &type, calls->error);
     if (status != STATUS_NOT_FOUND) TRY(status);
-    if (status == STATUS_OK && type->domain && type->domain->columns->default_text) {
-        struct slice text = slice_of_string(type->domain->columns->default_text);
+    if (status == STATUS_OK && type->domain && type->domain->value.default_text) {
+        struct slice text = slice_of_string(type->domain->value.default_text);
         TRY(sql_parse_expression(calls->build->arena, text, &value, calls->error));
     }
     return ast_expr_walk(value, note_call, calls);
@@ -135,7 +135,7 @@ enum status alter_choose_mode(struct alter *alter) {
     struct ddl *ddl = alter->ddl;
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     struct stored_calls calls = {.build = ddl_build(ddl), .error = ddl->error};
-    if (!ddl->alone || alter->table->kind != AST_TABLE) return STATUS_OK;
+    if (!ddl->alone || alter->table->object.kind != AST_TABLE) return STATUS_OK;
     for (size_t i = 0; i < statement->action_count; i++) {
         const struct ast_alter_action *action = &statement->actions[i];
         if (!only_adds(action)) return STATUS_OK;
@@ -153,8 +153,8 @@ enum status alter_choose_mode(struct alter *alter) {
 
 enum status alter_by_job(struct alter *alter, const struct sql_table *before) {
     TRY(show_columns(alter, before));
-    return sql_job_run(alter->ddl->context, &sql_job_alter_table, before->id, 0, before->name,
-                       alter->ddl->error);
+    return sql_job_run(alter->ddl->context, &sql_job_alter_table, before->object.id, 0,
+                       before->object.name, alter->ddl->error);
 }
 
 /* ---- a page of rows -------------------------------------------------------------------------- */
@@ -283,20 +283,20 @@ static enum status retract(struct sql_job_slice *slice, struct sql_error *error)
     struct sql_graph graph;
     for (uint32_t i = 0; i < table->foreign_key_count; i++)
         if (table->foreign_keys[i].state == SQL_WRITE_ONLY)
-            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_FOREIGN_KEY, i});
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->object.id, SQL_PART_FOREIGN_KEY, i});
     for (uint32_t i = 0; i < table->check_count; i++)
         if (table->checks[i].state == SQL_WRITE_ONLY)
-            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_CHECK, i});
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->object.id, SQL_PART_CHECK, i});
     for (uint32_t i = 0; i < table->index_count; i++)
         if (sql_index_is_new_unique(&table->indexes[i]))
-            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_INDEX, i});
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->object.id, SQL_PART_INDEX, i});
     for (uint32_t i = 0; i < table->column_count; i++) {
         SQL_EDIT(struct sql_table_column, table->columns[i])->becomes_not_null = false;
         if (table->columns[i].state == SQL_WRITE_ONLY)
-            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_COLUMN, i});
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->object.id, SQL_PART_COLUMN, i});
     }
     TRY(sql_catalog_change_table(ddl.catalog, table, error));
-    TRY(ddl_read_graph(&ddl, table, &graph));
+    TRY(ddl_read_graph(&ddl, &table->object, &graph));
     return ddl_drop_parts(&ddl, &graph, &drop);
 }
 

@@ -9,7 +9,7 @@ enum status alter_refuse_taken(struct alter *alter, const char *name) {
     if (!alter_has_constraint(alter->table, name)) return STATUS_OK;
     return sql_error_set(alter->ddl->error, "42710",
                          "constraint \"%s\" for relation \"%s\" already exists", name,
-                         alter->table->name);
+                         alter->table->object.name);
 }
 
 enum status alter_rename_index(struct alter *alter, uint32_t place) {
@@ -17,12 +17,12 @@ enum status alter_rename_index(struct alter *alter, uint32_t place) {
     struct sql_table *changed = sql_table_copy(ddl->arena, alter->table);
     const char *name = alter->action->new_name;
     struct sql_graph graph;
-    TRY(ddl_require_free(ddl, AST_INDEX, changed->schema, name));
+    TRY(ddl_require_free(ddl, AST_INDEX, changed->object.schema, name));
     if (changed->indexes[place].constraint) TRY(alter_refuse_taken(alter, name));
     SQL_EDIT(struct sql_index, changed->indexes[place])->name = name;
     if (place == 0) changed->key_name = name;
-    TRY(ddl_read_graph(ddl, changed, &graph));
-    sql_graph_find(&graph, changed->id)->changed = changed;
+    TRY(ddl_read_graph(ddl, &changed->object, &graph));
+    sql_graph_find(&graph, changed->object.id)->changed = &changed->object;
     return ddl_store_changes(ddl, &graph, true);
 }
 

@@ -33,7 +33,7 @@ static struct victim *find_victim(const struct cascade *cascade, struct sql_part
 }
 
 static const char *describe(const struct cascade *cascade, struct sql_part part) {
-    return ddl_describe(cascade->ddl, sql_graph_find(cascade->graph, part.id)->table, part);
+    return ddl_describe(cascade->ddl, sql_graph_find(cascade->graph, part.id)->object, part);
 }
 
 /* ---- searching ------------------------------------------------------------------------------- */
@@ -45,8 +45,8 @@ static enum status is_followed(struct cascade *cascade, const struct sql_depende
     if (optional && cascade->drop->mode != DDL_CASCADE) return STATUS_OK;
     *followed = sql_part_contains(part, edge->referenced);
     if (*followed || edge->dependent.kind != SQL_PART_WHOLE) return STATUS_OK;
-    return ddl_reads_part(cascade->ddl, sql_graph_find(cascade->graph, edge->dependent.id)->table,
-                          sql_graph_find(cascade->graph, part.id)->table, part, followed);
+    return ddl_reads_part(cascade->ddl, sql_graph_find(cascade->graph, edge->dependent.id)->object,
+                          sql_graph_find(cascade->graph, part.id)->object, part, followed);
 }
 
 static enum status search(struct cascade *cascade, struct sql_part part, struct sql_part cause,
@@ -65,9 +65,9 @@ static enum status search(struct cascade *cascade, struct sql_part part, struct 
     node->dropped = part.kind == SQL_PART_WHOLE;
     TRY(sql_stack_check(ddl->error));
     TRY(ddl_watch(ddl, part.id));
-    if (node->table->kind == AST_SCHEMA &&
+    if (node->object->kind == AST_SCHEMA &&
         cascade->drop->mode != DDL_CLEAN_UP) /* nothing may be added to it meanwhile */
-        TRY(ddl_find_all(ddl, node->table->name, &(struct sql_catalog_tables){0}));
+        TRY(ddl_find_all(ddl, node->object->name, &(struct sql_catalog_objects){0}));
     for (size_t i = node->dependents.count; i-- > 0;) {
         const struct sql_dependency *edge = &node->dependents.items[i];
         bool followed;
@@ -105,10 +105,11 @@ static enum status check_cut(struct cascade *cascade, enum sql_strength strength
 
 /* A foreign key depends on the index of a constraint, but a view on the constraint itself. */
 static const char *describe_cause(const struct cascade *cascade, const struct victim *victim) {
-    const struct sql_table *table = sql_graph_find(cascade->graph, victim->cause.id)->table;
     if (victim->cause.kind != SQL_PART_INDEX || victim->part.kind == SQL_PART_WHOLE)
         return describe(cascade, victim->cause);
-    return ddl_describe_name(cascade->ddl, AST_INDEX, table->schema,
+    const struct sql_table *table =
+        sql_object_table(sql_graph_find(cascade->graph, victim->cause.id)->object);
+    return ddl_describe_name(cascade->ddl, AST_INDEX, table->object.schema,
                              table->indexes[victim->cause.place].name);
 }
 
@@ -156,16 +157,29 @@ static int compare_victims(const struct victim *a, const struct victim *b) {
                                         : (int)b->part.place - (int)a->part.place;
 }
 
+/* The only parts that an object other than a relation can lose are checks. */
+static enum status remove_checks(struct ddl *ddl, const struct sql_object *object,
+                                 const struct victim *victims) {
+    struct sql_object *copy = sql_object_copy(ddl->arena, object);
+    for (const struct victim *victim = victims; victim; victim = victim->next) {
+        assert(victim->part.kind == SQL_PART_CHECK);
+        sql_kind(copy->kind)->remove_check(copy, victim->part.place);
+    }
+    return ddl_store(ddl, copy); /* and its copies */
+}
+
 static enum status remove_parts(struct cascade *cascade, struct victim *victims) {
     struct ddl *ddl = cascade->ddl;
     struct sql_part named = cascade->drop->parts[0];
-    struct alter alter = {.ddl = ddl};
+    const struct sql_object *object;
     enum sql_part_kind largest = SQL_PART_TRIGGER;
-    TRY(sql_catalog_view_read_id(ddl->catalog, victims->part.id, &alter.table, ddl->error));
-    const struct sql_table *before = alter.table;
+    TRY(sql_catalog_view_read_object(ddl->catalog, victims->part.id, &object, ddl->error));
+    LL_SORT(victims, compare_victims);
+    if (!sql_is_relation(object)) return remove_checks(ddl, object, victims);
+    const struct sql_table *before = sql_object_table(object);
+    struct alter alter = {.ddl = ddl, .table = before};
     struct sql_table *after = sql_table_copy(ddl->arena, before);
     TRY(ddl_lock(ddl, before, AST_LOCK_ACCESS_EXCLUSIVE));
-    LL_SORT(victims, compare_victims);
     for (const struct victim *victim = victims; victim; victim = victim->next) {
         if (cascade->drop->spares_named && sql_part_contains(named, victim->part)) continue;
         largest = victim->part.kind;
@@ -176,12 +190,12 @@ static enum status remove_parts(struct cascade *cascade, struct victim *victims)
             TRY(sql_catalog_forget_index(ddl->catalog, before, victim->part.place, ddl->error));
         sql_table_remove(ddl->arena, after, victim->part);
     }
-    if (!sql_is_relation(before)) return ddl_store(ddl, after); /* and its copies */
-    bool is_named = named.id == before->id, loses_key = before->key_name && !after->key_name;
+    bool is_named = named.id == before->object.id, loses_key = before->key_name && !after->key_name;
     if (!is_named && (largest >= SQL_PART_CHECK ||
                       (largest == SQL_PART_FOREIGN_KEY && named.kind != SQL_PART_WHOLE)))
         TRY(sql_alter_refuse_busy(before, ddl->error));
-    if (!is_named && largest >= SQL_PART_INDEX) TRY(ddl_refuse_use(ddl, before, "ALTER TABLE"));
+    if (!is_named && largest >= SQL_PART_INDEX)
+        TRY(ddl_refuse_use(ddl, &before->object, "ALTER TABLE"));
     TRY(alter_save(&alter, after));
     if (loses_key && !is_named)
         TRY(alter_rewrite(&(struct alter){.ddl = ddl, .table = before}, alter.table, NULL));
@@ -190,16 +204,16 @@ static enum status remove_parts(struct cascade *cascade, struct victim *victims)
     return ddl_keep_readers(ddl, cascade->graph, before, after, NULL);
 }
 
-static enum status remove_object(struct cascade *cascade, const struct sql_table *object) {
+static enum status remove_object(struct cascade *cascade, const struct sql_object *object) {
     struct ddl *ddl = cascade->ddl;
     if (object->id == SQL_PUBLIC_SCHEMA_ID) return ddl_forget_schema_grants(ddl, NULL);
     if (cascade->drop->mode != DDL_CLEAN_UP) {
-        TRY(ddl_lock(ddl, object, AST_LOCK_ACCESS_EXCLUSIVE));
+        TRY(ddl_lock_object(ddl, object, AST_LOCK_ACCESS_EXCLUSIVE));
         TRY(ddl_refuse_use(ddl, object, "DROP TABLE"));
         if (object->kind == AST_SCHEMA) TRY(ddl_forget_schema_grants(ddl, object));
     }
     ddl->catalog->database_id = object->database_id;
-    return sql_catalog_drop_table(ddl->catalog, object, ddl->error);
+    return sql_catalog_drop_object(ddl->catalog, object, ddl->error);
 }
 
 enum status ddl_drop_parts(struct ddl *ddl, const struct sql_graph *graph,
@@ -214,8 +228,9 @@ enum status ddl_drop_parts(struct ddl *ddl, const struct sql_graph *graph,
         if (cascade.victims[i] && !graph->nodes[i].dropped)
             TRY(remove_parts(&cascade, cascade.victims[i]));
     for (size_t i = 0; i < graph->count; i++)
-        if (graph->nodes[i].dropped) TRY(remove_object(&cascade, graph->nodes[i].table));
+        if (graph->nodes[i].dropped) TRY(remove_object(&cascade, graph->nodes[i].object));
     for (size_t i = 0; i < graph->count; i++)
-        if (graph->nodes[i].dropped) TRY(ddl_tell_parents(ddl, graph->nodes[i].table, NULL));
+        if (graph->nodes[i].dropped)
+            TRY(ddl_tell_parents(ddl, SQL_PARTS(graph->nodes[i].object), NULL));
     return STATUS_OK;
 }

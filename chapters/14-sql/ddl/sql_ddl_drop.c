@@ -6,7 +6,7 @@
 enum status ddl_drop(struct ddl *ddl) {
     const struct ast_drop *statement = ddl->statement->drop;
     struct ddl_drop drop = {.mode = statement->cascade ? DDL_CASCADE : DDL_RESTRICT};
-    const struct sql_table *object = NULL;
+    const struct sql_object *object = NULL;
     bool temporary = true;
     struct sql_graph graph;
     ddl->catalog->changed = true; /* soon */
@@ -40,15 +40,16 @@ enum status ddl_drop(struct ddl *ddl) {
 enum status ddl_drop_index(struct ddl *ddl) {
     const struct ast_drop_index *statement = ddl->statement->drop_index;
     for (size_t i = 0; statement->cascade && i < statement->relation_count; i++) {
-        const struct sql_table *table;
+        const struct sql_object *object;
         struct sql_part part;
         struct sql_graph graph;
         enum status status =
-            ddl_find_object(ddl, AST_INDEX, &statement->relations[i], false, &table, &part);
+            ddl_find_object(ddl, AST_INDEX, &statement->relations[i], false, &object, &part);
         if (status == STATUS_INVALID) continue;
         TRY(status);
-        if (part.kind != SQL_PART_INDEX || table->indexes[part.place].constraint) continue;
-        TRY(ddl_read_graph(ddl, table, &graph));
+        if (part.kind != SQL_PART_INDEX || sql_object_table(object)->indexes[part.place].constraint)
+            continue;
+        TRY(ddl_read_graph(ddl, object, &graph));
         TRY(ddl_drop_parts(ddl, &graph,
                            &(struct ddl_drop){&part, 1, DDL_CASCADE, .spares_named = true}));
     }
@@ -58,11 +59,11 @@ enum status ddl_drop_index(struct ddl *ddl) {
 
 /* The objects are all temporary, or the first is not. */
 static enum status drop_ids(struct ddl *ddl, struct sql_catalog_ids ids, struct ddl_drop drop) {
-    const struct sql_table *first;
+    const struct sql_object *first;
     struct sql_graph graph;
     for (size_t i = 0; i < ids.count; i++)
         ddl_drop_add(ddl, &drop, sql_whole(ids.items[i]));
-    TRY(sql_catalog_view_read_id(ddl->catalog, ids.items[0], &first, ddl->error));
+    TRY(sql_catalog_view_read_object(ddl->catalog, ids.items[0], &first, ddl->error));
     TRY(ddl_read_graph(ddl, first, &graph));
     return ddl_drop_parts(ddl, &graph, &drop);
 }
@@ -78,7 +79,7 @@ enum status ddl_drop_quietly(struct ddl *ddl, struct sql_catalog_ids ids) {
 enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owners,
                                 bool public_schema, bool cascade) {
     struct ddl_drop drop = {.mode = cascade ? DDL_CASCADE : DDL_RESTRICT};
-    struct sql_catalog_tables all;
+    struct sql_catalog_objects all;
     struct sql_graph graph;
     TRY(ddl_find_all(ddl, NULL, &all));
     if (public_schema) ddl_drop_add(ddl, &drop, sql_whole(SQL_PUBLIC_SCHEMA_ID));

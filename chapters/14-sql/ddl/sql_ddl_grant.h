@@ -13,11 +13,11 @@ struct ddl_object {
     enum ast_grant_target target;
     const char *kind, *name;
     struct sql_acl acl;
-    const struct sql_table *table; /* NULL: a database, or its schema public */
+    const struct sql_object *descriptor; /* NULL: a database, or its schema public */
     const DatabaseDescriptor *database;
 };
 
-struct ddl_object ddl_object_of(const struct sql_table *table);
+struct ddl_object ddl_object_of(const struct sql_object *object);
 struct ddl_object ddl_object_of_database(struct ddl *ddl, const DatabaseDescriptor *database);
 /* Looks up the schema `name` and its access control list. Fails with 3F000 if the schema does not
  * exist, and with 42501 if it is a system schema. */

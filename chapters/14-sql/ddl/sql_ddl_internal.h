@@ -8,10 +8,10 @@
  * *out is its table. With `if_exists`, a missing object gives a notice and NOT_FOUND. */
 enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
                             const struct ast_relation *name, bool if_exists,
-                            const struct sql_table **out, struct sql_part *part) MUST_CHECK;
-static inline enum ast_relation_kind ddl_kind_of(const struct sql_table *table,
+                            const struct sql_object **out, struct sql_part *part) MUST_CHECK;
+static inline enum ast_relation_kind ddl_kind_of(const struct sql_object *object,
                                                  struct sql_part part) {
-    return part.kind == SQL_PART_INDEX ? AST_INDEX : table->kind;
+    return part.kind == SQL_PART_INDEX ? AST_INDEX : object->kind;
 }
 /* 42809: "t" is not a view */
 enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation_kind wanted);
@@ -21,19 +21,19 @@ enum status ddl_require_free(struct ddl *ddl, enum ast_relation_kind kind, const
 /* 42939 or 42P06 if a new schema cannot have this name, because it is reserved or built in. */
 enum status ddl_check_schema_name(struct ddl *ddl, const char *name) MUST_CHECK;
 /* 55006 if a cursor or a pending check of this session uses the table. */
-static inline enum status ddl_refuse_use(struct ddl *ddl, const struct sql_table *table,
+static inline enum status ddl_refuse_use(struct ddl *ddl, const struct sql_object *object,
                                          const char *command) {
-    return ddl->context->upcalls->query.refuse_use(ddl->context, table, command, ddl->arena,
+    return ddl->context->upcalls->query.refuse_use(ddl->context, object, command, ddl->arena,
                                                    ddl->error);
 }
 
 /* "column a of table s.t" and "index s.i", for messages. */
-const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct sql_part part);
+const char *ddl_describe(struct ddl *ddl, const struct sql_object *object, struct sql_part part);
 const char *ddl_describe_name(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
                               const char *name);
 void ddl_warn_broken(struct ddl *ddl, const char *dependent);
 /* The text no longer means the same: 0A000, or only that warning if its dependencies are weak. */
-enum status ddl_lose_meaning(struct ddl *ddl, const struct sql_table *table,
+enum status ddl_lose_meaning(struct ddl *ddl, const struct sql_object *object,
                              const struct sql_text *text) MUST_CHECK;
 
 struct ddl_drop {
@@ -51,8 +51,8 @@ static inline void ddl_drop_add(struct ddl *ddl, struct ddl_drop *drop, struct s
 enum status ddl_drop_parts(struct ddl *ddl, const struct sql_graph *graph,
                            const struct ddl_drop *drop) MUST_CHECK;
 /* Does the query of a view or function need this column or index of the table? */
-enum status ddl_reads_part(struct ddl *ddl, const struct sql_table *reader,
-                           const struct sql_table *table, struct sql_part part,
+enum status ddl_reads_part(struct ddl *ddl, const struct sql_object *reader,
+                           const struct sql_object *object, struct sql_part part,
                            bool *reads) MUST_CHECK;
 /* The relation has been stored with other columns. Edits the queries that read it, so that they
  * keep their meaning, or fails with 0A000. `retyped`: the column with a new type, or NULL. */

@@ -52,7 +52,7 @@ static const struct ast_type *type_of(struct arena *arena, const struct sql_tabl
     bool array = sql_type_is_array(typed.type);
     enum sql_type element = array ? sql_type_element(typed.type) : typed.type;
     const struct sql_enum *enumeration =
-        sql_copies_find_type(&source->copies, (struct sql_enum_key){.type = element});
+        sql_copies_find_type(&source->object.copies, (struct sql_enum_key){.type = element});
     struct ast_type type = {.schema = enumeration ? enumeration->schema : "pg_catalog",
                             .name = enumeration ? enumeration->name : sql_type_info(element)->name,
                             .array = array,
@@ -139,20 +139,26 @@ static void copy_keys(struct arena *arena, const struct sql_table *source,
 
 static enum status find_source(struct ddl *ddl, const struct ast_relation *name,
                                const struct sql_table **out) {
-    if (sql_system_has_table(ddl->context, name->schema, name->name))
-        return sql_system_find_table(ddl->context, name->schema, name->name, out, ddl->error);
-    TRY(ddl_find_existing(ddl, name, out));
-    if (!sql_is_relation(*out))
+    const struct sql_object *found;
+    if (sql_system_has_table(ddl->context, name->schema, name->name)) {
+        TRY(sql_system_find_table(ddl->context, name->schema, name->name, &found, ddl->error));
+        *out = sql_object_table(found);
+        return STATUS_OK;
+    }
+    TRY(ddl_find_existing(ddl, name, &found));
+    *out = sql_object_relation(found);
+    if (!*out)
         return sql_error_set_at(ddl->error, name->position, SQLSTATE_UNDEFINED_TABLE,
                                 "relation \"%s\" does not exist", name->name);
-    if (!sql_has_row_type(*out)) {
+    if (!sql_has_row_type(&(*out)->object)) {
         (void)sql_error_set_at(ddl->error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                "relation \"%s\" is invalid in LIKE clause", name->name);
         sql_error_detail(ddl->error, "This operation is not supported for sequences.");
         return STATUS_INVALID;
     }
     if (!sql_role_has(ddl->context, SQL_SUPERUSER))
-        TRY(sql_access_check_table(ddl->context, *out, SQL_PRIVILEGE_SELECT, ddl->error));
+        TRY(sql_access_check_table(ddl->context, &(*out)->object, SQL_PRIVILEGE_SELECT,
+                                   ddl->error));
     return sql_lock_table(ddl->context, *out, AST_LOCK_ACCESS_SHARE, ddl->error);
 }
 
@@ -240,8 +246,9 @@ static enum status copy_index(struct ddl *ddl, const struct sql_table *source,
 
 static enum status copy_comments(struct ddl *ddl, const struct sql_table *source,
                                  struct ast_relation name) {
-    const struct sql_table *table;
-    TRY(ddl_find_existing(ddl, &name, &table));
+    const struct sql_object *created;
+    TRY(ddl_find_existing(ddl, &name, &created));
+    const struct sql_table *table = sql_object_table(created);
     struct sql_table *changed = sql_table_copy(ddl->arena, table);
     for (uint32_t c = 0; c < source->column_count; c++) {
         const struct sql_table_column *from = &source->columns[c];
@@ -266,8 +273,9 @@ static enum status copy_storage(struct ddl *ddl, const struct sql_table *source,
         const struct sql_table_column *from = &source->columns[c];
         if (!sql_column_is_visible(from) || !from->options.storage) continue;
         if (!changed) {
-            const struct sql_table *table;
-            TRY(ddl_find_existing(ddl, &name, &table));
+            const struct sql_object *created;
+            TRY(ddl_find_existing(ddl, &name, &created));
+            const struct sql_table *table = sql_object_table(created);
             changed = sql_table_copy(ddl->arena, table);
         }
         int place = sql_table_find_column(changed, from->name);
@@ -280,7 +288,7 @@ static enum status copy_storage(struct ddl *ddl, const struct sql_table *source,
 enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sources,
                             const struct sql_table *table) {
     const struct ast_create_table *create = ddl->statement->create_table;
-    struct ast_relation name = {.schema = table->schema, .name = table->name};
+    struct ast_relation name = {.schema = table->object.schema, .name = table->object.name};
     for (size_t i = 0; i < create->like_count; i++) {
         const struct sql_table *source = sources[i];
         unsigned including = create->likes[i].including;

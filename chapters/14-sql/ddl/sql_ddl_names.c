@@ -40,7 +40,7 @@ static enum status refuse_built_in(struct ddl *ddl, bool is_schema,
 
 enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
                             const struct ast_relation *name, bool if_exists,
-                            const struct sql_table **out, struct sql_part *part) {
+                            const struct sql_object **out, struct sql_part *part) {
     struct sql_catalog_name found;
     enum status status = sql_catalog_read_name(ddl->catalog, kind == AST_SCHEMA ? "" : name->schema,
                                                name->name, &found, ddl->error);
@@ -49,10 +49,11 @@ enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
         return report_missing(ddl, kind, *name, if_exists);
     }
     TRY(status);
-    TRY(sql_catalog_view_read_id(ddl->catalog, found.table_id, out, ddl->error));
+    TRY(sql_catalog_view_read_object(ddl->catalog, found.table_id, out, ddl->error));
     *part = sql_whole(found.table_id);
-    for (uint32_t i = 0; i < (*out)->index_count; i++)
-        if ((*out)->indexes[i].id == found.index_id)
+    const struct sql_table *table = sql_object_relation(*out);
+    for (uint32_t i = 0; table && i < table->index_count; i++)
+        if (table->indexes[i].id == found.index_id)
             *part = (struct sql_part){found.table_id, SQL_PART_INDEX, i};
     return STATUS_OK;
 }
@@ -61,7 +62,8 @@ enum status ddl_find_constraint(struct ddl *ddl, const struct sql_table *table, 
                                 struct sql_part *out) {
     if (sql_table_find_constraint(table, name, out)) return STATUS_OK;
     return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT,
-                         "constraint \"%s\" for table \"%s\" does not exist", name, table->name);
+                         "constraint \"%s\" for table \"%s\" does not exist", name,
+                         table->object.name);
 }
 
 enum status ddl_find_column(struct ddl *ddl, const struct sql_table *table, const char *name,
@@ -70,7 +72,8 @@ enum status ddl_find_column(struct ddl *ddl, const struct sql_table *table, cons
     *out = place < 0 ? NULL : &table->columns[place];
     if (*out) return STATUS_OK;
     return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                         "column \"%s\" of relation \"%s\" does not exist", name, table->name);
+                         "column \"%s\" of relation \"%s\" does not exist", name,
+                         table->object.name);
 }
 
 enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation_kind wanted) {
@@ -101,9 +104,11 @@ const char *ddl_describe_name(struct ddl *ddl, enum ast_relation_kind kind, cons
                         kind == AST_SCHEMA ? name : visible_name(ddl, schema, name));
 }
 
-const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct sql_part part) {
+const char *ddl_describe(struct ddl *ddl, const struct sql_object *object, struct sql_part part) {
     struct arena *arena = ddl->arena;
-    const char *whole = ddl_describe_name(ddl, table->kind, table->schema, sql_object_name(table));
+    const char *whole =
+        ddl_describe_name(ddl, object->kind, object->schema, sql_object_name(object));
+    const struct sql_table *table = SQL_PARTS(object);
     uint32_t at = part.place;
     switch (part.kind) {
     case SQL_PART_TRIGGER:
@@ -117,19 +122,20 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct 
         return arena_printf(arena, "constraint %s on %s", table->checks[at].name, whole);
     case SQL_PART_INDEX:
         if (!table->indexes[at].constraint)
-            return ddl_describe_name(ddl, AST_INDEX, table->schema, table->indexes[at].name);
+            return ddl_describe_name(ddl, AST_INDEX, object->schema, table->indexes[at].name);
         return arena_printf(arena, "constraint %s on %s", table->indexes[at].name, whole);
     case SQL_PART_COLUMN:
         return arena_printf(arena, "column %s of %s", table->columns[at].name, whole);
     case SQL_PART_WHOLE:
         break;
     }
-    if (!table->function) return whole;
+    const RoutineDescriptor *function = sql_object_routine(object);
+    if (!function) return whole;
     const char *args = "";
-    for (size_t i = 0; i < table->function->n_args; i++) {
-        enum sql_type type = sql_routine_type(sql_argument_oid(table->function->args[i]));
+    for (size_t i = 0; i < function->n_args; i++) {
+        enum sql_type type = sql_routine_type(sql_argument_oid(function->args[i]));
         const struct sql_enum *own =
-            sql_copies_find_type(&table->copies, (struct sql_enum_key){.type = type});
+            sql_copies_find_type(&object->copies, (struct sql_enum_key){.type = type});
         args = arena_printf(arena, "%s%s%s", args, i > 0 ? "," : "",
                             own ? visible_name(ddl, own->schema, own->name)
                                 : sql_build_type_name(ddl_build(ddl), type));
@@ -143,9 +149,9 @@ void ddl_warn_broken(struct ddl *ddl, const char *dependent) {
         arena_printf(ddl->arena, "%s depends on an object that was dropped or changed", dependent));
 }
 
-enum status ddl_lose_meaning(struct ddl *ddl, const struct sql_table *table,
+enum status ddl_lose_meaning(struct ddl *ddl, const struct sql_object *object,
                              const struct sql_text *text) {
-    const char *dependent = ddl_describe(ddl, table, text->part);
+    const char *dependent = ddl_describe(ddl, object, text->part);
     if (text->form == SQL_TEXT_RULE || text->form == SQL_TEXT_QUERY)
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "a change that alters the meaning of %s is not supported", dependent);

@@ -15,13 +15,13 @@ static struct sql_on_commit_table *find(const struct sql_on_commit *list, uint64
 enum status ddl_set_on_commit(struct ddl *ddl, const struct sql_table *table,
                               enum ast_on_commit action) {
     struct sql_on_commit *list = &ddl->context->on_commit;
-    if (action != AST_ON_COMMIT_DEFAULT && !ddl_is_temporary(table))
+    if (action != AST_ON_COMMIT_DEFAULT && !ddl_is_temporary(&table->object))
         return sql_error_set(ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
                              "ON COMMIT can only be used on temporary tables");
     if (action != AST_DELETE_ROWS && action != AST_DROP_TABLE) return STATUS_OK;
     MEM_GROW(list->items, list->count, list->capacity);
     list->items[list->count++] =
-        (struct sql_on_commit_table){.id = table->id, .action = action, .created = true};
+        (struct sql_on_commit_table){.id = table->object.id, .action = action, .created = true};
     return STATUS_OK;
 }
 
@@ -43,7 +43,7 @@ static enum status check_referrers(struct ddl *ddl, const struct sql_table *tabl
         sql_error_detail(ddl->error,
                          "Table \"%s\" references \"%s\", but they do not have the same ON COMMIT "
                          "setting.",
-                         child->name, table->name);
+                         child->object.name, table->object.name);
         return STATUS_UNSUPPORTED;
     }
     return STATUS_OK;

@@ -3,28 +3,28 @@
 
 /* A view, or a function with a RETURN body. */
 struct query_reader {
-    struct sql_table *copy;
+    struct sql_object *copy;
     struct sql_text query;
     struct ddl_binding old;
     bool kept;
 };
 
-static bool find_query(struct ddl *ddl, const struct sql_table *table, struct sql_text *out) {
-    struct sql_texts texts = sql_table_texts(ddl->arena, table);
+static bool find_query(struct ddl *ddl, const struct sql_object *object, struct sql_text *out) {
+    struct sql_texts texts = sql_object_texts(ddl->arena, object);
     if (texts.count == 0) return false;
     *out = texts.items[0];
     return out->form == SQL_TEXT_QUERY || out->form == SQL_TEXT_BODY;
 }
 
 /* Binds the query once more, against a table that has another column there, or no primary key. */
-enum status ddl_reads_part(struct ddl *ddl, const struct sql_table *reader,
-                           const struct sql_table *table, struct sql_part part, bool *reads) {
+enum status ddl_reads_part(struct ddl *ddl, const struct sql_object *reader,
+                           const struct sql_object *object, struct sql_part part, bool *reads) {
     struct sql_text query;
     bool is_key = part.kind == SQL_PART_INDEX && part.place == 0;
     *reads = false;
     if ((!is_key && part.kind != SQL_PART_COLUMN) || !find_query(ddl, reader, &query))
         return STATUS_OK;
-    struct sql_table *other = sql_table_copy(ddl->arena, table);
+    struct sql_table *other = sql_table_copy(ddl->arena, SQL_PARTS(object));
     struct ddl_binding with = {0}, without = {.substitute = other};
     if (is_key) {
         other->key_name = NULL;
@@ -84,17 +84,18 @@ static enum status keep_unbound(struct ddl *ddl, struct query_reader *reader,
 enum status ddl_keep_readers(struct ddl *ddl, const struct sql_graph *graph,
                              const struct sql_table *before, const struct sql_table *after,
                              const char *retyped) {
-    struct sql_graph_node change = {.table = before, .changed = sql_table_copy(ddl->arena, after)};
+    struct sql_graph_node change = {.object = &before->object,
+                                    .changed = sql_object_copy(ddl->arena, &after->object)};
     struct sql_graph changes = {&change, 1};
-    struct sql_dependencies dependents = sql_graph_find(graph, before->id)->dependents;
+    struct sql_dependencies dependents = sql_graph_find(graph, before->object.id)->dependents;
     struct query_reader *readers = ARENA_ARRAY(ddl->arena, struct query_reader, dependents.count);
     size_t count = 0;
     for (size_t i = 0; i < dependents.count; i++) {
         struct sql_part part = dependents.items[i].dependent;
-        const struct sql_table *stored;
+        const struct sql_object *stored;
         if (part.kind != SQL_PART_WHOLE || sql_graph_find(graph, part.id)->dropped) continue;
-        TRY(sql_catalog_view_read_id(ddl->catalog, part.id, &stored, ddl->error));
-        struct query_reader reader = {sql_table_copy(ddl->arena, stored),
+        TRY(sql_catalog_view_read_object(ddl->catalog, part.id, &stored, ddl->error));
+        struct query_reader reader = {sql_object_copy(ddl->arena, stored),
                                       .old = {before, .changes = &changes}};
         if (!find_query(ddl, reader.copy, &reader.query)) continue;
         TRY(ddl_bind_text(ddl, reader.copy, &reader.query, &reader.old));

@@ -19,19 +19,21 @@ struct refresh {
 };
 
 static enum status find_table(void *arg, const char *schema, const char *name,
-                              const struct sql_table **out, struct sql_error *error) {
+                              const struct sql_object **out, struct sql_error *error) {
     const struct refresh *refresh = arg;
     struct sql_context *context = refresh->ddl->context;
     bool is_query = strcmp(name, "query") == 0;
     if (schema != NULL || (!is_query && strcmp(name, "stored") != 0))
         return sql_system_find_table(context, schema, name, out, error);
-    TRY(sql_catalog_view_read_id(&context->catalog, refresh->view->id, out, error));
-    struct sql_table *part = arena_dup(refresh->ddl->arena, *out, sizeof(*part));
-    part->kind = is_query ? AST_VIEW : AST_TABLE;
+    const struct sql_table *view;
+    TRY(sql_catalog_view_read_id(&context->catalog, refresh->view->object.id, &view, error));
+    struct sql_table *part = arena_dup(refresh->ddl->arena, view, sizeof(*part));
+    part->object.kind = is_query ? AST_VIEW : AST_TABLE;
     part->unpopulated = false;
-    part->acl = (struct sql_acl){.owner = part->acl.owner}; /* the owner needs no grant */
+    part->object.acl =
+        (struct sql_acl){.owner = part->object.acl.owner}; /* the owner needs no grant */
     if (!is_query) part->query = NULL;
-    *out = part;
+    *out = &part->object;
     return STATUS_OK;
 }
 
@@ -53,10 +55,10 @@ static enum status run(struct ddl *ddl, const struct sql_table *view, const char
                        bool is_emptied, uint64_t *rows) {
     struct sql_context *context = ddl->context;
     struct refresh refresh = {ddl, view};
-    struct sql_refreshing refreshing = {context->refreshing, is_emptied ? view->id : 0};
+    struct sql_refreshing refreshing = {context->refreshing, is_emptied ? view->object.id : 0};
     struct sql_inner inner = {.arena = ddl->arena,
                               .checks_privileges = true,
-                              .role = sql_acl_owner(&view->acl),
+                              .role = sql_acl_owner(&view->object.acl),
                               .restricted = true,
                               .unvalidated = true};
     context->refreshing = &refreshing;
@@ -128,8 +130,8 @@ static enum status check_concurrently(struct ddl *ddl, const struct sql_table *v
                              "CONCURRENTLY and WITH NO DATA options cannot be used together");
     if (!has_plain_unique_index(view)) {
         (void)sql_error_set(ddl->error, "55000",
-                            "cannot refresh materialized view \"%s.%s\" concurrently", view->schema,
-                            view->name);
+                            "cannot refresh materialized view \"%s.%s\" concurrently",
+                            view->object.schema, view->object.name);
         sql_error_hint(ddl->error, "Create a unique index with no WHERE clause on one or more "
                                    "columns of the materialized view.");
         return STATUS_INVALID;
@@ -141,18 +143,19 @@ static enum status check_concurrently(struct ddl *ddl, const struct sql_table *v
 
 enum status ddl_refresh(struct ddl *ddl) {
     const struct ast_refresh *statement = ddl->statement->refresh;
-    const struct sql_table *view;
+    const struct sql_object *found;
     uint64_t rows;
-    TRY(ddl_find_existing(ddl, &statement->relation, &view));
-    if (view->kind != AST_MATERIALIZED_VIEW)
+    TRY(ddl_find_existing(ddl, &statement->relation, &found));
+    if (found->kind != AST_MATERIALIZED_VIEW)
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "\"%s\" is not a materialized view", view->name);
+                             "\"%s\" is not a materialized view", found->name);
+    const struct sql_table *view = sql_object_table(found);
     /* Even alone it excludes other refreshes, on all nodes: they would add the same rows. */
     TRY(sql_lock_for_change(ddl->context, view,
                             statement->concurrently ? AST_LOCK_EXCLUSIVE
                                                     : AST_LOCK_ACCESS_EXCLUSIVE,
                             false, ddl->error));
-    TRY(ddl_refuse_use(ddl, view, "REFRESH MATERIALIZED VIEW"));
+    TRY(ddl_refuse_use(ddl, &view->object, "REFRESH MATERIALIZED VIEW"));
     if (statement->concurrently) TRY(check_concurrently(ddl, view));
     /* With extra_float_digits below 1, different floats can have the same text. */
     if (statement->concurrently && !ddl->context->clock.rounds_floats)

@@ -10,22 +10,23 @@
 static enum status create_column_sequence(struct ddl *ddl, const struct bound_sequence *bound,
                                           const struct sql_table *table,
                                           struct sql_table_column *column) {
-    struct sql_table sequence = {.schema = table->schema,
-                                 .name = bound->name,
-                                 .acl.owner = table->version > 0 ? sql_acl_owner(&table->acl) : 0,
-                                 .owner_id = table->id,
-                                 .owner_column_id = column->id};
+    struct sql_table sequence = {
+        .object.schema = table->object.schema,
+        .object.name = bound->name,
+        .object.acl.owner = table->object.version > 0 ? sql_acl_owner(&table->object.acl) : 0,
+        .owner_id = table->object.id,
+        .owner_column_id = column->id};
     bool is_free;
-    TRY(ddl_check_free(ddl, sequence.schema, sequence.name, false, &is_free));
+    TRY(ddl_check_free(ddl, sequence.object.schema, sequence.object.name, false, &is_free));
     sql_sequence_describe(&sequence);
     bool inherits = bound->logging == AST_LOGGING_DEFAULT;
     TRY(ddl_set_unlogged(ddl, &sequence,
                          inherits ? table->unlogged : bound->logging == AST_UNLOGGED));
-    TRY(ddl_create_object(ddl, &sequence));
-    TRY(sql_sequence_write(ddl->context, sequence.id, &bound->sequence, ddl->error));
+    TRY(ddl_create_object(ddl, &sequence.object));
+    TRY(sql_sequence_write(ddl->context, sequence.object.id, &bound->sequence, ddl->error));
     column->default_text =
-        arena_printf(ddl->arena, "nextval('%u'::regclass)", sql_table_oid(sequence.id));
-    column->sequence_id = sequence.id;
+        arena_printf(ddl->arena, "nextval('%u'::regclass)", sql_table_oid(sequence.object.id));
+    column->sequence_id = sequence.object.id;
     return STATUS_OK;
 }
 
@@ -139,7 +140,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(ddl_take_options(ddl, &table, written->options));
     TRY(ddl_set_unlogged(ddl, &table, written->unlogged));
     TRY(ddl_check_references(ddl, NULL, &table));
-    TRY(sql_catalog_new_id(ddl->catalog, &table.id, ddl->error));
+    TRY(sql_catalog_new_id(ddl->catalog, &table.object.id, ddl->error));
     TRY(ddl_set_on_commit(ddl, &table, written->on_commit));
     TRY(create_column_sequences(ddl, create, &table));
     TRY(bind_late_defaults(ddl, &table));
@@ -147,12 +148,12 @@ enum status ddl_create_table(struct ddl *ddl) {
     struct sql_foreign_key *keys =
         arena_dup(ddl->arena, table.foreign_keys, table.foreign_key_count * sizeof *keys);
     for (uint32_t i = 0; i < table.foreign_key_count; i++)
-        if (keys[i].parent_id == 0) keys[i].parent_id = table.id;
+        if (keys[i].parent_id == 0) keys[i].parent_id = table.object.id;
     table.foreign_keys = keys;
-    TRY(ddl_create_object(ddl, &table));
+    TRY(ddl_create_object(ddl, &table.object));
     /* A rule such as 't'::regclass binds here, but would make the descriptor unreadable. */
-    TRY(sql_catalog_read_uncached(ddl->catalog->txn, table.id, ddl->arena, &(struct sql_table){0},
-                                  ddl->error));
+    TRY(sql_catalog_read_uncached(ddl->catalog->txn, table.object.id, ddl->arena,
+                                  &(struct sql_table){0}, ddl->error));
     TRY(sql_placement_check(ddl->catalog->txn, &table, ddl->error));
     TRY(ddl_tell_parents(ddl, NULL, &table));
     return ddl_like_finish(ddl, sources, &table);

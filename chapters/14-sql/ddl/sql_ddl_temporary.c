@@ -22,7 +22,7 @@ struct cleanup {
     uint64_t database_id; /* of the slice */
 };
 
-static bool is_doomed(const struct cleanup *cleanup, const struct sql_table *object) {
+static bool is_doomed(const struct cleanup *cleanup, const struct sql_object *object) {
     return cleanup->is_abandoned(cleanup->server, sql_object_schema(object));
 }
 
@@ -52,7 +52,7 @@ static enum status in_transaction(struct cleanup *cleanup,
 
 /* Appends the schema and its objects. Its creation may have been rolled back. */
 static enum status read_schema(struct ddl *ddl, const struct sql_ended_schema *schema,
-                               struct arena *arena, struct sql_catalog_tables *out) {
+                               struct arena *arena, struct sql_catalog_objects *out) {
     struct sql_catalog_name own;
     struct sql_catalog_names names;
     ddl->catalog->database_id = schema->database_id;
@@ -69,13 +69,13 @@ static enum status read_schema(struct ddl *ddl, const struct sql_ended_schema *s
 }
 
 static int compare_ids(const void *a, const void *b) {
-    uint64_t left = (*(const struct sql_table *const *)a)->id;
-    uint64_t right = (*(const struct sql_table *const *)b)->id;
+    uint64_t left = (*(const struct sql_object *const *)a)->id;
+    uint64_t right = (*(const struct sql_object *const *)b)->id;
     return (left > right) - (left < right);
 }
 
 static enum status read_graph(struct cleanup *cleanup, struct ddl *ddl) {
-    struct sql_catalog_tables all = {0};
+    struct sql_catalog_objects all = {0};
     ddl->catalog->loose = true;
     for (const struct sql_ended_schema *schema = cleanup->ended; schema; schema = schema->next)
         TRY(read_schema(ddl, schema, &cleanup->arena, &all));
@@ -84,7 +84,7 @@ static enum status read_graph(struct cleanup *cleanup, struct ddl *ddl) {
         is_shared |= all.items[i]->kind == AST_SCHEMA && all.items[i]->version > 1;
     if (!cleanup->ended || is_shared)
         TRY(sql_catalog_read_cluster(ddl->catalog, &cleanup->arena, &all, ddl->error));
-    if (all.count > 1) qsort(all.items, all.count, sizeof(struct sql_table *), compare_ids);
+    if (all.count > 1) qsort(all.items, all.count, sizeof(struct sql_object *), compare_ids);
     return sql_graph_build(&cleanup->arena, all, &cleanup->graph, ddl->error);
 }
 
@@ -93,14 +93,14 @@ static enum status read_graph(struct cleanup *cleanup, struct ddl *ddl) {
 static void add_with_dependents(struct cleanup *cleanup, struct sql_graph_node *first) {
     struct sql_catalog_ids *slice = &cleanup->slice;
     first->dropped = true;
-    slice->items[slice->count++] = first->table->id;
+    slice->items[slice->count++] = first->object->id;
     for (size_t next = slice->count - 1; next < slice->count; next++) {
         struct sql_dependencies edges =
             sql_graph_find(&cleanup->graph, slice->items[next])->dependents;
         for (size_t i = 0; i < edges.count; i++) {
             struct sql_graph_node *node =
                 sql_graph_find(&cleanup->graph, edges.items[i].dependent.id);
-            if (!node->dropped) slice->items[slice->count++] = node->table->id;
+            if (!node->dropped) slice->items[slice->count++] = node->object->id;
             node->dropped = true;
         }
     }
@@ -108,7 +108,7 @@ static void add_with_dependents(struct cleanup *cleanup, struct sql_graph_node *
 
 /* Reads the descriptors again, because earlier slices and other nodes may have changed them. */
 static enum status drop_slice(struct cleanup *cleanup, struct ddl *ddl) {
-    struct sql_catalog_tables tables = {0};
+    struct sql_catalog_objects tables = {0};
     struct sql_graph graph;
     struct ddl_drop drop = {.mode = DDL_CLEAN_UP};
     ddl->catalog->database_id = cleanup->database_id;
@@ -130,11 +130,11 @@ static enum status drop_all(struct cleanup *cleanup) {
     slice->items = ARENA_ARRAY(&cleanup->arena, uint64_t, cleanup->graph.count);
     for (size_t i = cleanup->graph.count; i-- > 0;) {
         struct sql_graph_node *node = &cleanup->graph.nodes[i];
-        if (node->dropped || !is_doomed(cleanup, node->table)) continue;
+        if (node->dropped || !is_doomed(cleanup, node->object)) continue;
         if (slice->count >= SLICE_OBJECTS ||
-            (slice->count > 0 && node->table->database_id != cleanup->database_id))
+            (slice->count > 0 && node->object->database_id != cleanup->database_id))
             TRY(in_transaction(cleanup, drop_slice));
-        cleanup->database_id = node->table->database_id;
+        cleanup->database_id = node->object->database_id;
         add_with_dependents(cleanup, node);
     }
     return slice->count > 0 ? in_transaction(cleanup, drop_slice) : STATUS_OK;

@@ -15,8 +15,8 @@ struct editor {
     struct arena *arena;
     const struct sql_graph *changes;
     const struct sql_mention *mentions, *mentions_end;
-    const struct sql_table *before, *after; /* the object that select_change has found */
-    struct sql_token *tokens;               /* the last is TOKEN_END */
+    const struct sql_object *before, *after; /* the object that select_change has found */
+    struct sql_token *tokens;                /* the last is TOKEN_END */
     size_t token_count, at;
     const uint8_t *copied; /* the text is in `out` up to here */
     struct buf out;
@@ -29,7 +29,7 @@ struct editor {
 static bool select_change(struct editor *editor, const struct sql_mention *mention) {
     const struct sql_graph_node *node = sql_graph_find(editor->changes, mention->id);
     if (!node || !node->changed) return false;
-    editor->before = node->table;
+    editor->before = node->object;
     editor->after = node->changed;
     return true;
 }
@@ -72,8 +72,8 @@ static bool is_name(const struct sql_token *token, const char *name) {
 static const char *unused_name(const struct editor *editor, const char *prefix, uint64_t id) {
     for (unsigned n = 1;; n++) {
         const char *name = arena_printf(editor->arena, "%s_%u_%u", prefix, (unsigned)id, n);
-        bool used = sql_table_find_column(editor->before, name) >= 0 ||
-                    sql_table_find_column(editor->after, name) >= 0;
+        bool used = sql_table_find_column(sql_object_table(editor->before), name) >= 0 ||
+                    sql_table_find_column(sql_object_table(editor->after), name) >= 0;
         for (const struct sql_token *token = editor->tokens; token->kind != TOKEN_END; token++)
             used |= is_name(token, name);
         if (!used) return name;
@@ -96,13 +96,15 @@ static const char *table_alias(const struct editor *editor) {
 
 /* "(a, b)", up to the last column that needs an alias; or "". `known`: by places in `before`. */
 static const char *column_aliases(const struct editor *editor, const char *const *known) {
+    const struct sql_table *before = sql_object_table(editor->before);
+    const struct sql_table *after = sql_object_table(editor->after);
     const char *list = "", *needed = "";
-    for (uint32_t i = 0; i < editor->after->column_count; i++) {
-        const struct sql_table_column *column = &editor->after->columns[i];
+    for (uint32_t i = 0; i < after->column_count; i++) {
+        const struct sql_table_column *column = &after->columns[i];
         if (!sql_column_is_visible(column)) break;
-        const struct sql_table_column *old = sql_table_public_column(editor->before, column->id);
+        const struct sql_table_column *old = sql_table_public_column(before, column->id);
         const char *name =
-            old ? known[old - editor->before->columns] : unused_name(editor, "added", column->id);
+            old ? known[old - before->columns] : unused_name(editor, "added", column->id);
         list = arena_printf(editor->arena, "%s%s%s", list, i == 0 ? "(" : ", ",
                             sql_quote_name(editor->arena, name));
         if (strcmp(name, column->name) != 0) needed = list;
@@ -114,9 +116,10 @@ static const char *column_aliases(const struct editor *editor, const char *const
 static const char *read_aliases(const struct editor *editor, bool has_alias, size_t *at,
                                 const char **alias) {
     const struct sql_token *tokens = editor->tokens;
-    const char **known = ARENA_ARRAY(editor->arena, const char *, editor->before->column_count);
-    for (uint32_t i = 0; i < editor->before->column_count; i++)
-        known[i] = editor->before->columns[i].name;
+    const struct sql_table *before = sql_object_table(editor->before);
+    const char **known = ARENA_ARRAY(editor->arena, const char *, before->column_count);
+    for (uint32_t i = 0; i < before->column_count; i++)
+        known[i] = before->columns[i].name;
     *at += has_alias && tokens[*at].keyword == KW_AS;
     if (has_alias) *alias = tokens[(*at)++].name;
     if (has_alias && tokens[*at].self == '(') {
@@ -169,14 +172,14 @@ static void edit_qualifier(struct editor *editor) {
 static enum status edit_labels(struct editor *editor, struct sql_datum value) {
     struct sql_array members;
     struct buf text = BUF_INIT;
-    TRY(sql_array_members(editor->arena, &value, editor->after->type->type, &members,
+    TRY(sql_array_members(editor->arena, &value, sql_object_type(editor->after)->type, &members,
                           editor->error));
     for (uint32_t i = 0; i < members.count; i++) {
         struct sql_datum *member = &members.elements[i];
-        int place = member->is_null
-                        ? -1
-                        : sql_enum_find(editor->before->type, sql_enum_label(member->text));
-        if (place >= 0) member->text = editor->after->type->values[place];
+        int place = member->is_null ? -1
+                                    : sql_enum_find(sql_object_type(editor->before),
+                                                    sql_enum_label(member->text));
+        if (place >= 0) member->text = sql_object_type(editor->after)->values[place];
     }
     if (sql_type_is_array(value.type))
         TRY(sql_array_close(editor->arena, &members, &value, editor->error));
@@ -188,13 +191,14 @@ static enum status edit_labels(struct editor *editor, struct sql_datum value) {
 
 /* Types and indexes have OIDs just above that of their descriptor. An array type's is odd. */
 static void edit_object_literal(struct editor *editor, struct sql_datum oid) {
-    const struct sql_table *object = editor->after;
+    const struct sql_object *object = editor->after;
     const char *name = new_name(editor);
     uint32_t offset = (uint32_t)oid.integer - sql_table_oid(object->id);
     if (offset % 2 == 1) name = arena_printf(editor->arena, "%s[]", name);
-    for (uint32_t i = 0; oid.type == SQL_REGCLASS && i < object->index_count; i++) {
-        if (object->indexes[i].id % 256 == offset)
-            name = sql_quote_qualified(editor->arena, object->schema, object->indexes[i].name);
+    const struct sql_table *table = SQL_PARTS(object);
+    for (uint32_t i = 0; oid.type == SQL_REGCLASS && i < table->index_count; i++) {
+        if (table->indexes[i].id % 256 == offset)
+            name = sql_quote_qualified(editor->arena, object->schema, table->indexes[i].name);
     }
     replace(editor, editor->at, editor->at + 1,
             sql_quote_literal(editor->arena, slice_of_string(name)));
@@ -215,13 +219,13 @@ static void edit_argument(struct editor *editor, int64_t number) {
 
 static void edit_name(struct editor *editor) {
     size_t end = end_of_name(editor);
-    if (!editor->after->function) {
+    if (!sql_object_routine(editor->after)) {
         replace(editor, editor->at, end, new_name(editor));
         return;
     }
     if (sql_is_mark(&editor->tokens[end])) end += 2;
     replace(editor, editor->at, end,
-            sql_routine_pinned_name(editor->arena, editor->after->function));
+            sql_routine_pinned_name(editor->arena, sql_object_routine(editor->after)));
 }
 
 /* f(x) becomes g(x) AS f. */
@@ -292,11 +296,12 @@ static enum status edit(struct editor *editor, const struct sql_text *text) {
 /* ---- texts that cannot be bound -------------------------------------------------------------- */
 
 /* Without the binder, the type of a string is unknown. */
-static bool may_spell_change(const char *string, const struct sql_table *before,
-                             const struct sql_table *after) {
-    for (uint32_t i = 0; before->type && i < before->type->count; i++) {
-        struct slice label = sql_enum_label(before->type->values[i]);
-        if (sql_enum_find(after->type, label) < 0 &&
+static bool may_spell_change(const char *string, const struct sql_object *before,
+                             const struct sql_object *after) {
+    const struct sql_enum *type = sql_object_type(before);
+    for (uint32_t i = 0; type && i < type->count; i++) {
+        struct slice label = sql_enum_label(type->values[i]);
+        if (sql_enum_find(sql_object_type(after), label) < 0 &&
             memmem(string, strlen(string), label.data, label.len))
             return true;
     }
@@ -315,7 +320,7 @@ static bool is_range_name(const struct editor *editor, const char *schema) {
 /* Finds schema.name of a changed object among the tokens. False if it cannot tell. */
 static bool find_mentions(struct editor *editor, const struct sql_graph_node *node,
                           struct sql_build *build) {
-    const struct sql_table *object = node->table;
+    const struct sql_object *object = node->object;
     for (const struct sql_token *token = editor->tokens; token->kind != TOKEN_END; token++) {
         if (token->kind == TOKEN_STRING &&
             may_spell_change(arena_string(editor->arena, token->value), object, node->changed))
@@ -325,9 +330,9 @@ static bool find_mentions(struct editor *editor, const struct sql_graph_node *no
             continue;
         bool has_mark = sql_is_mark(&token[3]), is_call = has_mark || token[3].self == '(';
         uint32_t slot = has_mark ? (uint32_t)token[4].integer : 0;
-        if (is_call != (object->function != NULL)) continue;
-        if (is_call && !sql_same_slot(slot, object->function->slot)) continue;
-        if (!object->function && is_range_name(editor, object->schema)) return false;
+        if (is_call != (sql_object_routine(object) != NULL)) continue;
+        if (is_call && !sql_same_slot(slot, sql_object_routine(object)->slot)) continue;
+        if (!sql_object_routine(object) && is_range_name(editor, object->schema)) return false;
         bool has_alias = token[3].keyword == KW_AS || token[3].kind == TOKEN_IDENTIFIER;
         sql_build_mention(build, (struct sql_mention){sql_is_relation(object) ? SQL_MENTION_FROM
                                                                               : SQL_MENTION_NAME,
@@ -345,14 +350,15 @@ struct substitution {
 };
 
 static enum status find_substitute(void *arg, const char *schema, const char *name,
-                                   const struct sql_table **out, struct sql_error *error) {
+                                   const struct sql_object **out, struct sql_error *error) {
     const struct substitution *substitution = arg;
     TRY(sql_system_find_table(substitution->context, schema, name, out, error));
-    if (substitution->table && substitution->table->id == (*out)->id) *out = substitution->table;
+    if (substitution->table && substitution->table->object.id == (*out)->id)
+        *out = &substitution->table->object;
     return STATUS_OK;
 }
 
-static enum status bind_and_edit(struct ddl *ddl, const struct sql_table *table,
+static enum status bind_and_edit(struct ddl *ddl, const struct sql_object *object,
                                  const struct sql_text *text, struct ddl_binding *binding,
                                  struct editor *editor) {
     struct sql_catalog catalog = {&(struct substitution){ddl->context, binding->substitute},
@@ -361,7 +367,7 @@ static enum status bind_and_edit(struct ddl *ddl, const struct sql_table *table,
     struct sql_expansions *found = ARENA_NEW(editor->arena, struct sql_expansions);
     build->arena = editor->arena;
     build->expansions = found;
-    enum status status = sql_bind_stored(build, &catalog, table, text, ddl->error);
+    enum status status = sql_bind_stored(build, &catalog, object, text, ddl->error);
     bool binds = status == STATUS_OK;
     if (!binds && !sql_is_among(slice_of(ddl->error->sqlstate, 2), " 0A 22 3F 42 ")) return status;
     if (!binds) {
@@ -396,14 +402,14 @@ static enum status bind_and_edit(struct ddl *ddl, const struct sql_table *table,
 }
 
 /* With pins of its own, because the statement's pins may hold old copies of a type. */
-enum status ddl_bind_text(struct ddl *ddl, const struct sql_table *table,
+enum status ddl_bind_text(struct ddl *ddl, const struct sql_object *object,
                           const struct sql_text *text, struct ddl_binding *binding) {
     struct sql_catalog_pins pins = {0}, *outer = ddl->catalog->pins;
     struct arena scratch;
     struct editor editor = {.arena = &scratch, .changes = binding->changes, .error = ddl->error};
     arena_init_from(&scratch, ddl->arena->budget);
     ddl->catalog->pins = &pins;
-    enum status status = bind_and_edit(ddl, table, text, binding, &editor);
+    enum status status = bind_and_edit(ddl, object, text, binding, &editor);
     ddl->catalog->pins = outer;
     sql_catalog_pins_release(&pins);
     buf_deinit(&editor.out);

@@ -26,7 +26,7 @@ struct ddl_binding {
 };
 
 /* Binds `text`, and sets `meaning`, `edited` and `is_unclear` in `binding`. May suspend. */
-enum status ddl_bind_text(struct ddl *ddl, const struct sql_table *table,
+enum status ddl_bind_text(struct ddl *ddl, const struct sql_object *object,
                           const struct sql_text *text, struct ddl_binding *binding) MUST_CHECK;
 
 #endif

@@ -18,13 +18,13 @@ struct truncation {
 
 static bool is_listed(const struct truncation *truncation, uint64_t id) {
     for (size_t i = 0; i < truncation->count; i++) {
-        if (truncation->tables[i]->id == id) return true;
+        if (truncation->tables[i]->object.id == id) return true;
     }
     return false;
 }
 
 static void add_table(struct truncation *truncation, const struct sql_table *table) {
-    if (is_listed(truncation, table->id)) return;
+    if (is_listed(truncation, table->object.id)) return;
     ARENA_GROW(truncation->ddl->arena, truncation->tables, truncation->count);
     truncation->tables[truncation->count++] = table;
 }
@@ -40,14 +40,14 @@ static enum status add_referrers(struct truncation *truncation, const struct sql
         if (!cascade) {
             (void)sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "cannot truncate a table referenced in a foreign key constraint");
-            sql_error_detail(ddl->error, "Table \"%s\" references \"%s\".", child->name,
-                             table->name);
+            sql_error_detail(ddl->error, "Table \"%s\" references \"%s\".", child->object.name,
+                             table->object.name);
             sql_error_hint(ddl->error,
                            "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.",
-                           child->name);
+                           child->object.name);
             return STATUS_UNSUPPORTED;
         }
-        ddl_notice(ddl, "00000", "truncate cascades to table \"%s\"", child->name);
+        ddl_notice(ddl, "00000", "truncate cascades to table \"%s\"", child->object.name);
         add_table(truncation, child);
     }
     return STATUS_OK;
@@ -58,7 +58,7 @@ static enum status add_referrers(struct truncation *truncation, const struct sql
 static enum status use_reserve_for(struct ddl *ddl, const struct sql_table *sequence) {
     struct buf key = BUF_INIT;
     struct error lower;
-    row_key_prefix(&key, sequence->id, SQL_PRIMARY_INDEX_ID);
+    row_key_prefix(&key, sequence->object.id, SQL_PRIMARY_INDEX_ID);
     enum status status = txn_delete(ddl->catalog->txn, buf_slice(&key), &lower);
     buf_deinit(&key);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(ddl->error, &lower);
@@ -67,19 +67,20 @@ static enum status use_reserve_for(struct ddl *ddl, const struct sql_table *sequ
 static enum status restart_sequences(struct truncation *truncation) {
     struct ddl *ddl = truncation->ddl;
     static const struct ast_sequence_options restart = {.restart = {.written = true, .none = true}};
-    struct sql_catalog_tables all;
+    struct sql_catalog_objects all;
     /* Once the sequences are locked, a writer that calls nextval could not finish. */
     TRY(ddl->context->upcalls->lock.fenced_writers(ddl->context, ddl->error));
     TRY(ddl_search_all(ddl, &all));
     for (size_t i = 0; i < truncation->count; i++)
-        TRY(ddl_watch(ddl, truncation->tables[i]->id));
+        TRY(ddl_watch(ddl, truncation->tables[i]->object.id));
     for (size_t i = 0; i < all.count; i++) {
-        const struct sql_table *table = all.items[i];
-        if (table->kind != AST_SEQUENCE || !is_listed(truncation, table->owner_id)) continue;
-        if (!sql_roles_include(sql_roles_current(ddl->context), sql_acl_owner(&table->acl)))
+        if (all.items[i]->kind != AST_SEQUENCE) continue;
+        const struct sql_table *table = sql_object_table(all.items[i]);
+        if (!is_listed(truncation, table->owner_id)) continue;
+        if (!sql_roles_include(sql_roles_current(ddl->context), sql_acl_owner(&table->object.acl)))
             return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                                 "must be owner of sequence %s", table->name);
-        TRY(sql_sequence_alter(ddl->context, table->id, &restart, ddl->error));
+                                 "must be owner of sequence %s", table->object.name);
+        TRY(sql_sequence_alter(ddl->context, table->object.id, &restart, ddl->error));
         TRY(use_reserve_for(ddl, table));
     }
     return STATUS_OK;
@@ -104,7 +105,7 @@ static enum status fire_triggers(const struct truncation *truncation, bool befor
                              "this node cannot run triggers");
     struct bound_access *used = ARENA_ARRAY(ddl->arena, struct bound_access, truncation->count);
     for (size_t i = 0; i < truncation->count; i++)
-        used[i].table = truncation->tables[i];
+        used[i].object = &truncation->tables[i]->object;
     struct bound_statement bound = {.accesses = used, .access_count = (uint32_t)truncation->count};
     struct sql_running running = {context->running, &bound, txn_savepoint(context->txn)};
     enum status status = STATUS_OK;
@@ -121,7 +122,7 @@ static enum status fire_before(struct truncation *truncation) {
     TRY(fire_triggers(truncation, true));
     for (size_t i = 0; i < truncation->count; i++) {
         const struct sql_table **table = &truncation->tables[i];
-        TRY(sql_catalog_view_read_id(ddl->catalog, (*table)->id, table, ddl->error));
+        TRY(sql_catalog_view_read_id(ddl->catalog, (*table)->object.id, table, ddl->error));
         TRY(add_referrers(truncation, *table, false));
     }
     return STATUS_OK;
@@ -145,13 +146,13 @@ enum status ddl_truncate(struct ddl *ddl) {
     const struct ast_truncate *statement = ddl->statement->truncate;
     struct truncation truncation = {.ddl = ddl};
     for (size_t i = 0; i < statement->relation_count; i++) {
-        const struct sql_table *table;
-        TRY(ddl_find_existing(ddl, &statement->relations[i], &table));
-        if (table->kind != AST_TABLE) {
+        const struct sql_object *found;
+        TRY(ddl_find_existing(ddl, &statement->relations[i], &found));
+        if (found->kind != AST_TABLE) {
             return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                                 table->name);
+                                 found->name);
         }
-        add_table(&truncation, table);
+        add_table(&truncation, sql_object_table(found));
     }
     for (size_t i = 0; i < truncation.count; i++)
         TRY(add_referrers(&truncation, truncation.tables[i], statement->cascade));
@@ -159,10 +160,11 @@ enum status ddl_truncate(struct ddl *ddl) {
     if (fires) ddl->alone = false; /* no writer may add rows that a trigger has not seen */
     for (size_t i = 0; i < truncation.count; i++) {
         const struct sql_table *table = truncation.tables[i];
-        TRY(sql_access_check_table(ddl->context, table, SQL_PRIVILEGE_TRUNCATE, ddl->error));
-        TRY(sql_access_check_session(ddl->context, table, ddl->error));
+        TRY(sql_access_check_table(ddl->context, &table->object, SQL_PRIVILEGE_TRUNCATE,
+                                   ddl->error));
+        TRY(sql_access_check_session(ddl->context, &table->object, ddl->error));
         TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE));
-        TRY(ddl_refuse_use(ddl, table, "TRUNCATE"));
+        TRY(ddl_refuse_use(ddl, &table->object, "TRUNCATE"));
     }
     if (fires) TRY(fire_before(&truncation));
     for (size_t i = 0; i < truncation.count; i++)

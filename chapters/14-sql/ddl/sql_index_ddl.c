@@ -40,7 +40,7 @@ static enum status fill(void *arg, const struct sql_batch *rows, struct sql_erro
 /* The statement was bound to what the table is no more: it is to be repeated. */
 static enum status refuse_changed(const struct sql_table *table, struct sql_error *error) {
     (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE, "table \"%s\" has changed",
-                        table->name);
+                        table->object.name);
     return STATUS_CONFLICT;
 }
 
@@ -51,7 +51,7 @@ static enum status build_beside_others(struct sql_context *context, const struct
     struct sql_table changed;
     index.state = SQL_WRITE_ONLY;
     TRY(sql_catalog_add_index(&context->catalog, table, &index, arena, &changed, error));
-    return sql_job_run(context, &sql_job_create_index, table->id,
+    return sql_job_run(context, &sql_job_create_index, table->object.id,
                        changed.indexes[changed.index_count - 1].id, index.name, error);
 }
 
@@ -62,8 +62,8 @@ static enum status check_calls(struct sql_context *context, const struct bound_s
     const struct sql_table *table = bound->create_index->table;
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < bound->access_count && status == STATUS_OK; i++) {
-        const struct sql_table *used = bound->accesses[i].table;
-        if (used->function) status = sql_access_check_call(context, used->function, &refusal);
+        const RoutineDescriptor *used = sql_object_routine(bound->accesses[i].object);
+        if (used) status = sql_access_check_call(context, used, &refusal);
     }
     if (status == STATUS_OK) return STATUS_OK;
     struct ast_expr one = {.kind = AST_INTEGER, .depth = 1, .integer = 1};
@@ -82,7 +82,7 @@ static enum status create_on(struct sql_context *context, const struct sql_table
     struct sql_table changed;
     struct arena arena;
     enum status status;
-    if (table->version != create->table->version) return refuse_changed(table, error);
+    if (table->object.version != create->table->object.version) return refuse_changed(table, error);
     TRY(sql_lock_for_change(context, table,
                             create->concurrently ? AST_LOCK_SHARE_UPDATE_EXCLUSIVE : AST_LOCK_SHARE,
                             sql_is_alone(context, request->last), error));
@@ -92,7 +92,8 @@ static enum status create_on(struct sql_context *context, const struct sql_table
     if (status == STATUS_OK && sql_is_alone(context, request->last)) {
         status = build_beside_others(context, table, create->index, &arena, error);
     } else if (status == STATUS_OK) {
-        status = context->upcalls->query.refuse_use(context, table, "CREATE INDEX", &arena, error);
+        status = context->upcalls->query.refuse_use(context, &table->object, "CREATE INDEX", &arena,
+                                                    error);
         if (status == STATUS_OK)
             status = sql_catalog_add_index(&context->catalog, table, &create->index, &arena,
                                            &changed, error);
@@ -110,7 +111,7 @@ static enum status exists_already(struct sql_context *context,
     *exists = false;
     if (!create->if_not_exists) return STATUS_OK;
     enum status status =
-        sql_catalog_read_name(&context->catalog, create->table->schema, name, &other, error);
+        sql_catalog_read_name(&context->catalog, create->table->object.schema, name, &other, error);
     *exists = status == STATUS_OK;
     if (*exists)
         sql_notice_skip(context, SQLSTATE_DUPLICATE_TABLE, "relation", name, "already exists");
@@ -128,7 +129,7 @@ enum status sql_create_index(struct sql_context *context,
     if (exists) return STATUS_OK;
     context->catalog.pins = &pins;
     enum status status =
-        sql_catalog_view_read_id(&context->catalog, create->table->id, &table, error);
+        sql_catalog_view_read_id(&context->catalog, create->table->object.id, &table, error);
     context->catalog.pins = NULL;
     if (status == STATUS_NOT_FOUND) { /* only its fence makes the cache forget a dropped table */
         status = sql_statement_check(context, error);
@@ -180,8 +181,9 @@ static enum status drop_from(struct sql_context *context, const struct sql_table
         return sql_catalog_drop_index(&context->catalog, table, i, arena, error);
     (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                         "cannot drop index %s because constraint %s on table %s requires it", name,
-                        name, table->name);
-    sql_error_hint(error, "You can drop constraint %s on table %s instead.", name, table->name);
+                        name, table->object.name);
+    sql_error_hint(error, "You can drop constraint %s on table %s instead.", name,
+                   table->object.name);
     return STATUS_INVALID;
 }
 

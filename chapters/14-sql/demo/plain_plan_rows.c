@@ -50,7 +50,7 @@ enum status plain_read_status(const struct plain_row_reader *reader, struct erro
 struct slice plain_row_key(const struct plain_operator *scan, const struct sql_datum *primary_key) {
     struct plain_sql *db = scan->db;
     buf_clear(&db->key);
-    row_key_prefix(&db->key, scan->table->id, SQL_PRIMARY_INDEX_ID);
+    row_key_prefix(&db->key, scan->table->object.id, SQL_PRIMARY_INDEX_ID);
     if (primary_key != NULL) row_key_put(&db->key, primary_key);
     return arena_dup_slice(db->arena, buf_slice(&db->key));
 }

@@ -28,11 +28,12 @@ void plain_scan_only(struct plain_operator *scan, const struct sql_datum *primar
 enum status plain_new_scan(struct plain_sql *db, const char *name, const char *alias,
                            struct plain_operator **out, struct error *error) {
     struct plain_statement *statement = plain_statement_of(db);
-    const struct sql_table *table;
-    enum status status = plain_catalog(db).find_table(db, NULL, name, &table, &statement->failure);
+    const struct sql_object *found;
+    enum status status = plain_catalog(db).find_table(db, NULL, name, &found, &statement->failure);
     if (status == STATUS_NOT_FOUND)
         return error_set(error, STATUS_INVALID, "table \"%s\" does not exist", name);
     TRY(plain_report(statement, status, error));
+    const struct sql_table *table = sql_object_table(found);
     struct plain_scope scope = new_scope(db, table->column_count);
     for (size_t i = 0; i < scope.count; i++) {
         const struct sql_table_column *column = &table->columns[i];

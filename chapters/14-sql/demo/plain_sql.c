@@ -6,10 +6,10 @@
 /* Stores two pairs: name -> ID, and ID -> descriptor. */
 enum status plain_create_table(struct plain_sql *db, struct sql_table *table, struct error *error) {
     TRY(plain_assign_id(db, table, error));
-    struct slice id = plain_encode_id(db, table->id);
+    struct slice id = plain_encode_id(db, table->object.id);
     struct slice descriptor = plain_encode_table(db, table);
-    TRY(plain_sql_put_absent(db->txn, plain_name_key(db, table->name), id, 0, error));
-    return plain_sql_put(db->txn, plain_descriptor_key(db, table->id), descriptor, error);
+    TRY(plain_sql_put_absent(db->txn, plain_name_key(db, table->object.name), id, 0, error));
+    return plain_sql_put(db->txn, plain_descriptor_key(db, table->object.id), descriptor, error);
 }
 
 /* The binder calls this for each table that a statement names. */
@@ -25,7 +25,7 @@ enum status plain_find_table(struct plain_sql *db, const char *name, struct sql_
 enum status plain_insert_row(struct plain_sql *db, const struct sql_table *table,
                              const struct sql_datum *row, struct error *error) {
     buf_clear(&db->key);
-    row_key_prefix(&db->key, table->id, SQL_PRIMARY_INDEX_ID);
+    row_key_prefix(&db->key, table->object.id, SQL_PRIMARY_INDEX_ID);
     row_key_put(&db->key, &row[0]);
 
     struct row_field *fields = ARENA_ARRAY(db->arena, struct row_field, table->column_count - 1);

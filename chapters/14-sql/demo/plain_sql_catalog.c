@@ -48,11 +48,11 @@ static enum status register_table(struct plain_statement *statement, struct sql_
     struct sql_error *error = &statement->failure;
     struct sql_catalog_view view;
     TRY(sql_globals_lock(statement->server, statement->db.txn, &statement->globals, error));
-    table->unicode = statement->globals->databases[0]->unicode;
-    table->version = 1;
+    table->object.unicode = statement->globals->databases[0]->unicode;
+    table->object.version = 1;
     sql_catalog_view_init(&view, NULL);
     sql_catalog_view_begin(&view, statement->db.txn);
-    TRY(sql_catalog_new_id(&view, &table->id, error));
+    TRY(sql_catalog_new_id(&view, &table->object.id, error));
     return sql_catalog_name_indexes(&view, table, error);
 }
 
@@ -76,14 +76,14 @@ static enum status check_column(const struct sql_table_column *column, uint32_t 
 }
 
 enum status plain_check_table(const struct sql_table *table, struct sql_error *error) {
-    if (table->kind != AST_TABLE) return plain_refuse(error, "views and sequences");
-    if (strcmp(table->schema, SCHEMA) != 0) return plain_refuse(error, "schemas");
+    if (table->object.kind != AST_TABLE) return plain_refuse(error, "views and sequences");
+    if (strcmp(table->object.schema, SCHEMA) != 0) return plain_refuse(error, "schemas");
     if (table->key_count != 1 || table->key[0] != 0 || table->columns[0].hidden)
         return plain_refuse(error, "a primary key other than the first column alone");
     if (table->index_count > 1) return plain_refuse(error, "secondary indexes");
     if (table->check_count > 0 || table->foreign_key_count > 0 || table->trigger_count > 0)
         return plain_refuse(error, "checks, foreign keys and triggers");
-    if (sql_table_storage(table) != table->id || sql_table_shards(table) > 0)
+    if (sql_table_storage(table) != table->object.id || sql_table_shards(table) > 0)
         return plain_refuse(error, "truncated, rewritten or hash-sharded tables");
     for (uint32_t i = 0; i < table->column_count; i++)
         TRY(check_column(&table->columns[i], i > 0 ? table->columns[i - 1].id : 0, error));
@@ -91,7 +91,7 @@ enum status plain_check_table(const struct sql_table *table, struct sql_error *e
 }
 
 static enum status find_table(void *context, const char *schema, const char *name,
-                              const struct sql_table **out, struct sql_error *error) {
+                              const struct sql_object **out, struct sql_error *error) {
     struct plain_sql *db = context;
     struct sql_table *table = ARENA_NEW(db->arena, struct sql_table);
     struct error lower = {0};
@@ -100,9 +100,9 @@ static enum status find_table(void *context, const char *schema, const char *nam
     lower.status = plain_find_table(db, name, table, &lower);
     if (lower.status == STATUS_NOT_FOUND) return lower.status;
     if (lower.status != STATUS_OK) return sql_error_from(error, &lower);
-    if (strcmp(table->name, name) != 0) /* the name of an index leads to its table */
+    if (strcmp(table->object.name, name) != 0) /* the name of an index leads to its table */
         return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an index", name);
-    *out = table;
+    *out = &table->object;
     return plain_check_table(table, error);
 }
 

@@ -88,7 +88,7 @@ enum status table_keys_print(const struct sql_table *table, bool decoded, struct
     store_u64be(first, sql_table_storage(table));
     store_u64be(next, sql_table_storage(table) + 1);
     struct slice start = slice_of(first, sizeof(first)), end = slice_of(next, sizeof(next));
-    if (!decoded || !sql_has_rows(table)) return shell_print_scan(start, end, error);
+    if (!decoded || !sql_has_rows(&table->object)) return shell_print_scan(start, end, error);
 
     struct listing listing = {.table = table};
     uint32_t count = table->column_count;

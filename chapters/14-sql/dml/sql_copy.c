@@ -106,7 +106,7 @@ static void take_enums(struct sql_copy *copy, const struct sql_table *table) {
     for (uint32_t c = 0; c < copy->format.column_count; c++) {
         struct sql_copy_column *column = &copy->format.columns[c];
         struct sql_enum_key key = {.type = sql_type_enum(column->type.type)};
-        column->enumeration = sql_copies_find_type(&table->copies, key);
+        column->enumeration = sql_copies_find_type(&table->object.copies, key);
     }
 }
 

@@ -36,7 +36,8 @@ static bool assigns_to(const struct sql_plan_write *write, const struct sql_expr
 static enum status check_calls(const struct dml *dml, struct sql_error *error) {
     const struct sql_table *table = dml->plan->table;
     bool inserts = dml->inserted.table != NULL;
-    if (table->copies.routine_count == 0 || (!inserts && !dml->changed.table)) return STATUS_OK;
+    if (table->object.copies.routine_count == 0 || (!inserts && !dml->changed.table))
+        return STATUS_OK;
     for (uint32_t i = 0; i < table->check_count; i++)
         TRY(sql_access_check_calls(dml->context, table->checks[i].bound, error));
     for (uint32_t i = 1; i < table->index_count; i++) {
@@ -207,8 +208,8 @@ static enum status eval_assignment(struct dml *dml, uint32_t number,
     struct assignment value = {dml->states[number], context, batch, out};
     if (table->columns[dml->plan->assignments[number].column].state == SQL_PUBLIC)
         return eval_value(&value, error);
-    return sql_inner_call(dml->context, sql_acl_owner(&table->acl), false, table->schema,
-                          eval_value, &value, error);
+    return sql_inner_call(dml->context, sql_acl_owner(&table->object.acl), false,
+                          table->object.schema, eval_value, &value, error);
 }
 
 enum status dml_assign(struct dml *dml, struct sql_eval_context *context,

@@ -40,11 +40,11 @@ void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame
 static void record_tables(struct txn *txn, const struct bound_statement *bound) {
     struct buf start = BUF_INIT, end = BUF_INIT;
     for (uint32_t i = 0; i < bound->access_count; i++) {
-        const struct sql_table *table = bound->accesses[i].table;
-        if (!sql_has_rows(table) || sql_system_is(table)) continue;
+        const struct sql_object *object = bound->accesses[i].object;
+        if (!sql_has_rows(object) || sql_system_is(object)) continue;
         buf_clear(&start);
         buf_clear(&end);
-        sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
+        sql_index_span(sql_object_table(object), SQL_PRIMARY_INDEX_ID, &start, &end);
         txn_snapshot_record(txn, buf_slice(&start), buf_slice(&end));
     }
     buf_deinit(&start);
@@ -92,11 +92,11 @@ struct inner_catalog {
 };
 
 static enum status find_table(void *arg, const char *schema, const char *name,
-                              const struct sql_table **out, struct sql_error *error) {
+                              const struct sql_object **out, struct sql_error *error) {
     const struct inner_catalog *catalog = arg;
     int number = tree_table_number(name);
     if (number < 0) return sql_system_find_table(catalog->context, schema, name, out, error);
-    *out = catalog->inner->tables[number];
+    *out = &catalog->inner->tables[number]->object;
     return STATUS_OK;
 }
 
@@ -218,7 +218,7 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
     context->frame.load_kind = inner->unvalidated ? SQL_LOAD_CREATE_AS : SQL_LOAD_REWRITE;
     context->frame.loose_reads = outer.loose_reads;
     context->frame.trigger_log = outer.trigger_log;
-    const char *schema = inner->tables[0] ? inner->tables[0]->schema : "public";
+    const char *schema = inner->tables[0] ? inner->tables[0]->object.schema : "public";
     enum status status =
         sql_inner_call(context, inner->role, inner->restricted, schema, run_statement,
                        &(struct inner_run){context, prepared, inner}, error);

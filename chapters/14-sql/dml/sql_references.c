@@ -78,10 +78,10 @@ static enum status add_children(struct sql_context *context, struct sql_referenc
                                 const struct sql_table *table, struct sql_error *error) {
     for (uint32_t i = 0; i < table->referrer_count; i++) {
         const struct sql_table *child = table;
-        if (table->referrers[i] != table->id)
+        if (table->referrers[i] != table->object.id)
             TRY(find_other(context, table->referrers[i], &child, error));
         for (uint32_t k = 0; k < child->foreign_key_count; k++) {
-            if (child->foreign_keys[k].parent_id != table->id) continue;
+            if (child->foreign_keys[k].parent_id != table->object.id) continue;
             add_reference(context, references, &child->foreign_keys[k], child, table, true);
         }
     }
@@ -95,7 +95,8 @@ static enum status add_parents(struct sql_context *context, struct sql_reference
         const struct sql_foreign_key *key = &table->foreign_keys[k];
         const struct sql_table *parent = table;
         if (!sql_write_may_need_parent(plan, key)) continue;
-        if (key->parent_id != table->id) TRY(find_other(context, key->parent_id, &parent, error));
+        if (key->parent_id != table->object.id)
+            TRY(find_other(context, key->parent_id, &parent, error));
         add_reference(context, references, key, table, parent, false);
     }
     return STATUS_OK;
@@ -112,14 +113,16 @@ enum status sql_references_new(struct sql_context *context, const struct sql_tab
     arena_init_from(&references->arena, &context->memory);
     arena_init_from(&references->keys, &context->memory);
     context->catalog.pins = &references->pins;
-    enum status status = find_other(context, table->id, &pinned, error);
+    enum status status = find_other(context, table->object.id, &pinned, error);
     /* The rows that will be noted have the columns of `table`. */
-    if (status == STATUS_OK && !context->catalog.changed && pinned->version != table->version) {
+    if (status == STATUS_OK && !context->catalog.changed &&
+        pinned->object.version != table->object.version) {
         status = sql_error_from_status(error, STATUS_CONFLICT);
-        sql_catalog_forget(context->server->catalog, table);
-        sql_error_set_cause(error, CAUSE_LOCK_QUEUE, table->id); /* the statement is bound again */
+        sql_catalog_forget(context->server->catalog, &table->object);
+        sql_error_set_cause(error, CAUSE_LOCK_QUEUE,
+                            table->object.id); /* the statement is bound again */
     }
-    if (status == STATUS_OK && pinned->version != table->version) plan = NULL;
+    if (status == STATUS_OK && pinned->object.version != table->object.version) plan = NULL;
     /* Stricter levels verify each descriptor only once, and repeat only their first statement if
      * one is out of date. So it is better to find that out early. */
     if (txn_isolation_level(context->txn) != TXN_READ_COMMITTED) plan = NULL;

@@ -14,7 +14,7 @@ struct key_mode {
 
 static bool applies_to(const struct key_mode *mode, const struct reference *item) {
     return !mode->name ||
-           (mode->child_id == item->child->id && strcmp(mode->name, item->key->name) == 0);
+           (mode->child_id == item->child->object.id && strcmp(mode->name, item->key->name) == 0);
 }
 
 static const struct key_mode *latest_modes(const struct sql_context *context) {
@@ -105,7 +105,7 @@ bool sql_references_wait(const struct sql_context *context, uint64_t table_id) {
         for (size_t i = 0; i < at->count; i++) {
             const struct reference *item = &at->items[i];
             const struct sql_table *written = item->from_parent ? item->parent : item->child;
-            if (written->id == table_id && is_pending(context, at, item)) return true;
+            if (written->object.id == table_id && is_pending(context, at, item)) return true;
         }
     }
     return false;

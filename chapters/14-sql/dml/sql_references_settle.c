@@ -38,8 +38,9 @@ struct question {
 static enum status fetch_table(struct sql_context *context, const struct sql_table **table,
                                struct sql_error *error) {
     const struct sql_table *found;
-    TRY(sql_catalog_view_find_id(&context->catalog, (*table)->id, &found, error));
-    if (context->catalog.changed || found->version >= (*table)->version) *table = found;
+    TRY(sql_catalog_view_find_id(&context->catalog, (*table)->object.id, &found, error));
+    if (context->catalog.changed || found->object.version >= (*table)->object.version)
+        *table = found;
     return STATUS_OK;
 }
 
@@ -268,19 +269,19 @@ enum status sql_references_refuse(const struct sql_clock *clock, const struct sq
         (void)sql_error_set(error, "23503",
                             "update or delete on table \"%s\" violates foreign key constraint "
                             "\"%s\" on table \"%s\"",
-                            parent->name, key->name, child->name);
+                            parent->object.name, key->name, child->object.name);
     } else {
         (void)sql_error_set(error, "23503",
                             "insert or update on table \"%s\" violates foreign key constraint "
                             "\"%s\"",
-                            child->name, key->name);
+                            child->object.name, key->name);
     }
-    sql_error_blame_schema(error, child->schema);
-    sql_error_blame(error, child->name, "", key->name);
+    sql_error_blame_schema(error, child->object.schema);
+    sql_error_blame(error, child->object.name, "", key->name);
     sql_error_detail(error, "Key (%.*s)=(%.*s) is %s table \"%s\".", (int)names.len,
                      (const char *)names.data, (int)shown.len, (const char *)shown.data,
                      from_parent ? "still referenced from" : "not present in",
-                     from_parent ? child->name : parent->name);
+                     from_parent ? child->object.name : parent->object.name);
     buf_deinit(&names);
     buf_deinit(&shown);
     return STATUS_INVALID;
@@ -363,8 +364,8 @@ static enum status act(struct question *question, struct sql_error *error) {
     bool deletes = question->action == AST_CASCADE && !question->item->updated;
     /* The child's owner wrote its triggers, and the defaults and checks that an update
      * evaluates. Whoever writes the parent trusts only the parent's owner. */
-    uint32_t owner = sql_acl_owner(&question->item->child->acl);
-    bool trusted = owner == sql_acl_owner(&question->item->parent->acl) ||
+    uint32_t owner = sql_acl_owner(&question->item->child->object.acl);
+    bool trusted = owner == sql_acl_owner(&question->item->parent->object.acl) ||
                    owner == question->context->identity.role || owner == SQL_ROLE_ADMINISTRATOR;
     question->restricted =
         question->context->restrictions == 0 && (question->item->restricted || !trusted);

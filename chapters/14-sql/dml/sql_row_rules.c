@@ -82,14 +82,14 @@ static enum status refuse_old_null(const char *table, const char *column, struct
 
 enum status sql_refuse_old_null(const struct sql_table *table,
                                 const struct sql_table_column *column, struct sql_error *error) {
-    return refuse_old_null(table->name, column->name, error);
+    return refuse_old_null(table->object.name, column->name, error);
 }
 
 enum status sql_refuse_old_row(const struct sql_table *table, const struct sql_table_check *check,
                                struct sql_error *error) {
     return sql_error_set(error, SQLSTATE_CHECK_VIOLATION,
                          "check constraint \"%s\" of relation \"%s\" is violated by some row",
-                         check->name, table->name);
+                         check->name, table->object.name);
 }
 
 enum status sql_check_unchanged(struct sql_row_writer *writer, const struct sql_datum *row,
@@ -119,9 +119,9 @@ static enum status check_nulls(const struct sql_row_rules *rules, uint32_t row,
         (void)sql_error_set(
             error, SQLSTATE_NOT_NULL_VIOLATION,
             "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
-            column->name, table->name);
-        sql_error_blame_schema(error, table->schema);
-        sql_error_blame(error, table->name, column->name, "");
+            column->name, table->object.name);
+        sql_error_blame_schema(error, table->object.schema);
+        sql_error_blame(error, table->object.name, column->name, "");
         return fail(rules, row, clock, error);
     }
     return STATUS_OK;
@@ -137,9 +137,9 @@ static enum status check_conditions(const struct sql_row_rules *rules,
         if (rules->old) return sql_refuse_old_row(rules->table, &rules->table->checks[i], error);
         (void)sql_error_set(error, SQLSTATE_CHECK_VIOLATION,
                             "new row for relation \"%s\" violates check constraint \"%s\"",
-                            rules->table->name, rules->table->checks[i].name);
-        sql_error_blame_schema(error, rules->table->schema);
-        sql_error_blame(error, rules->table->name, "", rules->table->checks[i].name);
+                            rules->table->object.name, rules->table->checks[i].name);
+        sql_error_blame_schema(error, rules->table->object.schema);
+        sql_error_blame(error, rules->table->object.name, "", rules->table->checks[i].name);
         return fail(rules, row, clock, error);
     }
     return STATUS_OK;
@@ -180,7 +180,7 @@ enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_con
     const struct sql_table *table = rules->table;
     const struct sql_column **truths =
         ARENA_ARRAY(context->arena, const struct sql_column *, table->check_count);
-    for (uint32_t c = 0; table->copies.enum_count > 0 && c < table->column_count; c++)
+    for (uint32_t c = 0; table->object.copies.enum_count > 0 && c < table->column_count; c++)
         TRY(renew_labels(rules, c, context->arena, error));
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_column *value;

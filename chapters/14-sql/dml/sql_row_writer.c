@@ -318,8 +318,8 @@ enum status sql_duplicate_key_error(const struct sql_clock *clock, const struct 
     print_key(clock, table, index, key, value, &names, &values);
     (void)sql_error_set(error, SQLSTATE_UNIQUE_VIOLATION,
                         "duplicate key value violates unique constraint \"%s\"", index->name);
-    sql_error_blame_schema(error, table->schema);
-    sql_error_blame(error, table->name, "", index->name);
+    sql_error_blame_schema(error, table->object.schema);
+    sql_error_blame(error, table->object.name, "", index->name);
     sql_error_detail(error, "Key (%.*s)=(%.*s) already exists.", (int)names.len,
                      (const char *)names.data, (int)values.len, (const char *)values.data);
     error->key_bytes = (int)(strlen("Key ()=()") + names.len + values.len);

@@ -75,7 +75,8 @@ static struct sql_node *find_scan(struct sql_node *node, bool partial) {
     const struct sql_plan *plan = node->plan;
     if (plan->kind == SQL_PLAN_SCAN) {
         const struct sql_plan_scan *scan = &plan->scan;
-        bool plain = !scan->for_write && !scan->lookup && scan->table->id < SQL_SYSTEM_TABLES;
+        bool plain =
+            !scan->for_write && !scan->lookup && scan->table->object.id < SQL_SYSTEM_TABLES;
         return plain && (scan->points || !partial) && has_correlated_prefix(scan) ? node : NULL;
     }
     if (plan->kind == SQL_PLAN_LIMIT) partial = true;

@@ -25,7 +25,7 @@ void sql_exec_scan_decoder(struct row_decoder *decoder, struct arena *arena,
                            uint32_t count) {
     const struct sql_table *table = scan->table;
     /* The index of a system table yields whole rows. */
-    bool entries = scan->index_only && table->id < SQL_SYSTEM_TABLES;
+    bool entries = scan->index_only && table->object.id < SQL_SYSTEM_TABLES;
     sql_entry_decoder_init(decoder, arena, table, entries ? scan->index : &table->indexes[0],
                            columns, count);
 }

@@ -105,7 +105,7 @@ static enum status poll_writers(struct sql_context *context, uint64_t table_id, 
 static enum status escalate(struct sql_context *context, const struct sql_table *table, bool *taken,
                             struct sql_error *error) {
     struct env *env = context->server->options.env;
-    struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
+    struct sql_escalation_table *changed = find_table(escalation_of(context), table->object.id);
     enum ast_table_lock mode =
         changed->removes_keys ? AST_LOCK_EXCLUSIVE : AST_LOCK_NO_KEY_EXCLUSIVE;
     changed->state = SQL_HAS_ASKED;
@@ -117,7 +117,8 @@ static enum status escalate(struct sql_context *context, const struct sql_table 
     uint64_t start_ns = env_now_ns(env);
     for (unsigned polls = 0;; polls++) {
         uint64_t waited_ns = env_now_ns(env) - start_ns;
-        enum status status = poll_writers(context, table->id, waited_ns >= SHORT_WAIT_NS, error);
+        enum status status =
+            poll_writers(context, table->object.id, waited_ns >= SHORT_WAIT_NS, error);
         if (status != STATUS_WOULD_BLOCK) return status;
         if (waited_ns >= wait_ns) return STATUS_OK;
         uint64_t pause_ns =
@@ -131,7 +132,8 @@ static enum status escalate(struct sql_context *context, const struct sql_table 
 enum status sql_escalation_lock_table(struct sql_context *context, const struct sql_table *table,
                                       enum ast_table_lock mode, struct sql_error *error) {
     TRY(sql_table_locks_take(context, table, mode, error));
-    const struct sql_escalation_table *changed = find_table(escalation_of(context), table->id);
+    const struct sql_escalation_table *changed =
+        find_table(escalation_of(context), table->object.id);
     if (!changed || changed->state != SQL_WANTS_TABLE || mode != AST_LOCK_ROW_EXCLUSIVE)
         return STATUS_OK;
     bool taken;
@@ -154,11 +156,11 @@ static enum status lock_in_place(struct sql_context *context, const struct sql_t
 enum status sql_escalation_note_rows(struct sql_context *context, const struct sql_table *table,
                                      uint64_t rows, bool removes_keys, struct sql_error *error) {
     struct sql_escalation *escalation = escalation_of(context);
-    struct sql_escalation_table *changed = find_table(escalation, table->id);
+    struct sql_escalation_table *changed = find_table(escalation, table->object.id);
     if (changed == NULL && escalation->table_count == SQL_ESCALATION_TABLES_MAX) return STATUS_OK;
     if (changed == NULL) {
         changed = &escalation->tables[escalation->table_count++];
-        *changed = (struct sql_escalation_table){.id = table->id};
+        *changed = (struct sql_escalation_table){.id = table->object.id};
     }
     changed->rows += rows;
     changed->removes_keys |= removes_keys;

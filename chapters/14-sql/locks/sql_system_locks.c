@@ -57,7 +57,7 @@ static struct sql_datum relation_of(const struct sql_system *system, struct slic
     if (!row_key_read_prefix(key, &storage_id, &index_id)) return no_number();
     for (size_t i = 0; i < system->relation_count; i++) {
         const struct system_relation *relation = &system->relations[i];
-        if (!relation->index && !sql_system_is(relation->table) &&
+        if (!relation->index && !sql_system_is(&relation->table->object) &&
             sql_table_storage(relation->table) == storage_id)
             return number(relation->oid);
     }

@@ -24,7 +24,8 @@ void sql_system_shapes_free(struct sql_system_shapes *shapes);
 /* A table of the system, else one of the session's catalog; fit for struct sql_catalog: context is
  * a struct sql_context. */
 enum status sql_system_find_table(void *context, const char *schema, const char *name,
-                                  const struct sql_table **out, struct sql_error *error) MUST_CHECK;
+                                  const struct sql_object **out,
+                                  struct sql_error *error) MUST_CHECK;
 /* Is this the name of a system schema, or of a system table or view? `schema` may be NULL. */
 bool sql_system_has_schema(const char *name);
 bool sql_system_has_table(struct sql_context *context, const char *schema, const char *name);

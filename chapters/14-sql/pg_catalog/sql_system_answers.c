@@ -69,7 +69,7 @@ static void put_index(struct buf *out, struct sql_system *system, const struct s
     buf_printf(out, "CREATE %sINDEX ", index->unique ? "UNIQUE " : "");
     sql_put_identifier(out, index->name);
     buf_append_string(out, " ON ");
-    sql_put_qualified(out, qualified ? table->schema : NULL, table->name);
+    sql_put_qualified(out, qualified ? table->object.schema : NULL, table->object.name);
     buf_printf(out, " USING %s (", sql_index_methods[index->method].name);
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
@@ -140,7 +140,8 @@ static bool answer_index(const struct question *question, struct buf *out) {
         shown.bound_predicate =
             system_condition(question->system, table, index->predicate, index->bound_predicate);
         put_index(out, question->system, table, &shown, pretty,
-                  !pretty || !system_is_visible(question->system, table->schema, table->name));
+                  !pretty || !system_is_visible(question->system, table->object.schema,
+                                                table->object.name));
     } else if (column <= index->column_count) {
         put_index_column(out, question->system, table, &index->columns[column - 1], pretty);
     } else if (column <= index->column_count + index->included_count) {
@@ -173,8 +174,10 @@ static enum status answer_property(const struct question *question, struct sql_d
 static void put_table(struct buf *out, const struct sql_system *system,
                       const struct sql_table *table) {
     sql_put_qualified(out,
-                      system_is_visible(system, table->schema, table->name) ? NULL : table->schema,
-                      table->name);
+                      system_is_visible(system, table->object.schema, table->object.name)
+                          ? NULL
+                          : table->object.schema,
+                      table->object.name);
 }
 
 static void put_columns(struct buf *out, const struct sql_table *table, const uint32_t *ids,
@@ -212,7 +215,7 @@ static bool answer_view(const struct question *question, struct buf *out) {
     if (relation == NULL || relation->index != NULL || relation->table->query == NULL) return false;
     const struct sql_table *view = relation->table;
     buf_printf(out, view->renames ? " SELECT * FROM (%s) renamed " : " %s",
-               system_shown_text(question->system, view, view->query));
+               system_shown_text(question->system, &view->object, view->query));
     for (uint32_t i = 0; view->renames && !view->columns[i].hidden; i++) {
         buf_append_string(out, i == 0 ? "(" : ", ");
         sql_put_identifier(out, view->columns[i].name);
@@ -224,10 +227,10 @@ static bool answer_view(const struct question *question, struct buf *out) {
 static bool answer_rule(const struct question *question, struct buf *out) {
     if (question->relation == NULL) return false;
     const struct sql_table *view = question->relation->table;
-    bool is_short =
-        is_pretty(question) && system_is_visible(question->system, view->schema, view->name);
+    bool is_short = is_pretty(question) &&
+                    system_is_visible(question->system, view->object.schema, view->object.name);
     buf_append_string(out, "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ");
-    sql_put_qualified(out, is_short ? NULL : view->schema, view->name);
+    sql_put_qualified(out, is_short ? NULL : view->object.schema, view->object.name);
     buf_append_string(out, " DO INSTEAD ");
     return answer_view(question, out);
 }
@@ -357,7 +360,7 @@ static enum status name_sequence(struct sql_context *context, const struct quest
     out->is_null = sequence == NULL;
     if (sequence == NULL) return STATUS_OK;
     out->text =
-        slice_of_string(sql_quote_qualified(arena, sequence->table->schema, sequence->name));
+        slice_of_string(sql_quote_qualified(arena, sequence->table->object.schema, sequence->name));
     return STATUS_OK;
 }
 
@@ -398,7 +401,7 @@ static enum status add_relation_bytes(const struct sql_system *system,
                                       enum sql_question asked, int64_t *sum,
                                       struct sql_error *error) {
     const struct sql_table *table = relation->table;
-    for (uint32_t i = 0; i < table->index_count && !sql_system_is(table); i++) {
+    for (uint32_t i = 0; i < table->index_count && !sql_system_is(&table->object); i++) {
         bool own = i == 0 ? relation->index == NULL : relation->index == &table->indexes[i];
         bool attached = i > 0 && relation->index == NULL;
         if ((own && asked != SQL_ASK_INDEXES_SIZE) || (attached && asked != SQL_ASK_OWN_SIZE))
@@ -419,7 +422,7 @@ static enum status measure_database(struct sql_context *context, const struct sq
                                     struct arena *arena, struct sql_datum *out,
                                     struct sql_error *error) {
     const DatabaseDescriptor *database;
-    struct sql_catalog_tables all;
+    struct sql_catalog_objects all;
     TRY(system_find_database(context, &args[0], arena, &database, error));
     out->is_null = database == NULL;
     out->integer = 0;
@@ -429,9 +432,9 @@ static enum status measure_database(struct sql_context *context, const struct sq
     view.loose = system_reads_loosely(context);
     TRY(sql_catalog_read_all(&view, arena, &all, error));
     for (size_t t = 0; t < all.count; t++) {
-        for (uint32_t i = 0; i < all.items[t]->index_count; i++)
-            TRY(add_index_bytes(context, all.items[t], all.items[t]->indexes[i].id, &out->integer,
-                                error));
+        const struct sql_table *table = sql_object_relation(all.items[t]);
+        for (uint32_t i = 0; table && i < table->index_count; i++)
+            TRY(add_index_bytes(context, table, table->indexes[i].id, &out->integer, error));
     }
     return STATUS_OK;
 }
@@ -449,8 +452,8 @@ static enum status name_user(struct sql_context *context, const struct sql_datum
 
 static enum status answer_is_kind(const struct system_relation *relation,
                                   enum ast_relation_kind kind, struct sql_datum *out) {
-    out->boolean = relation && !relation->index && !sql_system_is(relation->table) &&
-                   relation->table->kind == kind;
+    out->boolean = relation && !relation->index && !sql_system_is(&relation->table->object) &&
+                   relation->table->object.kind == kind;
     return STATUS_OK;
 }
 
@@ -505,17 +508,17 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
         return system_row_count(question.system, question.relation, &out->integer, error);
     if (asked == SQL_ASK_TYPE_VISIBLE) {
         uint32_t oid = (uint32_t)args[0].integer;
-        const struct sql_table *type = system_find_type(question.system, oid);
+        const struct sql_object *type = system_find_type(question.system, oid);
         const struct system_relation *relation = system_find_row_type(question.system, oid);
         out->is_null = !type && !relation && (oid == 0 || oid >= SQL_USER_TYPES);
-        out->boolean = !type || system_is_enum_visible(question.system, type->type);
+        out->boolean = !type || system_is_enum_visible(question.system, sql_object_type(type));
         if (relation) out->boolean = system_is_row_type_visible(question.system, relation);
         return STATUS_OK;
     }
     if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&
-                       system_is_visible(question.system, question.relation->table->schema,
+                       system_is_visible(question.system, question.relation->table->object.schema,
                                          question.relation->name);
         return STATUS_OK;
     }

@@ -155,7 +155,7 @@ static void edit_call(struct printer *printer, const struct sql_shown_call *show
 }
 
 /* A text that no longer binds keeps the edits that were found before its error. */
-static enum status find_edits(struct printer *printer, const struct sql_table *table,
+static enum status find_edits(struct printer *printer, const struct sql_object *object,
                               const char *text) {
     struct sql_catalog catalog = {.context = printer->context, .find_table = sql_system_find_table};
     struct sql_shown_calls shown = {0};
@@ -164,13 +164,13 @@ static enum status find_edits(struct printer *printer, const struct sql_table *t
     bool has_rival = false;
     TRY(scan(printer, text, &has_rival));
     if (!has_rival || !build.objects->overloads) return STATUS_OK;
-    struct sql_texts texts = sql_table_texts(&printer->arena, table);
+    struct sql_texts texts = sql_object_texts(&printer->arena, object);
     const struct sql_text *stored = NULL;
     for (size_t i = 0; i < texts.count; i++)
         if (*texts.items[i].text == text) stored = &texts.items[i];
     SQL_EXPECT(stored != NULL, printer->error);
     build.expansions = &expansions;
-    enum status status = sql_bind_stored(&build, &catalog, table, stored, printer->error);
+    enum status status = sql_bind_stored(&build, &catalog, object, stored, printer->error);
     if (status != STATUS_OK &&
         !sql_is_among(slice_of(printer->error->sqlstate, 2), " 0A 22 3F 42 "))
         return status;
@@ -195,14 +195,14 @@ static void apply_edits(const struct printer *printer, const char *text, struct 
     buf_append_string(out, (const char *)copied);
 }
 
-const char *system_shown_text(struct sql_system *system, const struct sql_table *table,
+const char *system_shown_text(struct sql_system *system, const struct sql_object *object,
                               const char *text) {
     struct printer printer;
     struct buf out = BUF_INIT;
-    if (!text || !strchr(text, '(') || sql_system_is(table) || system->status != STATUS_OK)
+    if (!text || !strchr(text, '(') || sql_system_is(object) || system->status != STATUS_OK)
         return text;
     begin(&printer, system);
-    system->status = find_edits(&printer, table, text);
+    system->status = find_edits(&printer, object, text);
     if (system->status == STATUS_OK) {
         apply_edits(&printer, text, &out);
         text = arena_string(&system->arena, buf_slice(&out));

@@ -9,8 +9,8 @@
 
 #include "sql_system_rows.h"
 
-/* Returns the printable form of `text`, which is one of the descriptor's sql_table_texts. */
-const char *system_shown_text(struct sql_system *system, const struct sql_table *table,
+/* Returns the printable form of `text`, which is one of the descriptor's sql_object_texts. */
+const char *system_shown_text(struct sql_system *system, const struct sql_object *object,
                               const char *text);
 /* Decides whether a bound call is printed with its schema. */
 void system_qualify_call(struct sql_system *system, struct sql_expr *call);

@@ -79,7 +79,7 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
     struct sql_table_column target = {.name = "", .type = type};
     struct sql_expr *expr;
     struct sql_error ignored;
-    if (!sql_kind_may_embed(table->kind, AST_FUNCTION) && table->use_count > 0) {
+    if (!sql_kind_may_embed(table->object.kind, AST_FUNCTION) && table->object.use_count > 0) {
         build.objects = &system->context->objects;
         build.stored_text = true;
     }
@@ -90,7 +90,7 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
     expr = sql_expr_copy(&system->arena, expr); /* BETWEEN shares a node */
     (void)sql_expr_walk(expr, replace_list, &build);
     (void)sql_expr_walk(expr, cast_to_base, &build);
-    if (table->kind == AST_DOMAIN) (void)sql_expr_walk(expr, spell_value, NULL);
+    if (table->object.kind == AST_DOMAIN) (void)sql_expr_walk(expr, spell_value, NULL);
     (void)sql_expr_walk(expr, unqualify, system);
     return expr;
 }

@@ -34,7 +34,7 @@ static struct address address_of(const struct sql_system *system, const struct s
         oid = system_index_oid(part.id, table->indexes[part.place].id);
         return (struct address){OID_PG_CLASS, system_find_relation(system, oid) ? oid : 0, 0};
     case SQL_PART_WHOLE:
-        return (struct address){sql_kind(table->kind)->class_oid, oid, 0};
+        return (struct address){sql_kind(table->object.kind)->class_oid, oid, 0};
     default:
         break;
     }
@@ -58,12 +58,13 @@ static void add_dependency(struct system_rows *rows, const struct sql_table *dep
                            const struct sql_table *referenced, const struct sql_dependency *edge) {
     struct address from = address_of(rows->system, dependent, edge->dependent);
     struct address to = address_of(rows->system, referenced, edge->referenced);
-    struct address key = {OID_PG_CONSTRAINT, system_index_oid(referenced->id, SQL_PRIMARY_INDEX_ID),
-                          0};
+    struct address key = {OID_PG_CONSTRAINT,
+                          system_index_oid(referenced->object.id, SQL_PRIMARY_INDEX_ID), 0};
     if (edge->dependent.kind == SQL_PART_INDEX &&
         dependent->indexes[edge->dependent.place].constraint)
         from.class = OID_PG_CONSTRAINT;
-    if (dependent->query && edge->strength == SQL_DEPENDS_NORMAL && referenced->kind != AST_SCHEMA)
+    if (dependent->query && edge->strength == SQL_DEPENDS_NORMAL &&
+        referenced->object.kind != AST_SCHEMA)
         from.class = OID_PG_REWRITE;
     add_row(rows, from, to,
             edge->strength == SQL_DEPENDS_INTERNAL ? "i"
@@ -74,10 +75,10 @@ static void add_dependency(struct system_rows *rows, const struct sql_table *dep
 }
 
 /* A type belongs to its relation, and an array type to its element. */
-static void add_type_dependencies(struct system_rows *rows, const struct sql_table *table) {
-    uint32_t oid = sql_table_oid(table->id);
+static void add_type_dependencies(struct system_rows *rows, const struct sql_object *object) {
+    uint32_t oid = sql_table_oid(object->id);
     const struct system_relation *relation = system_find_relation(rows->system, oid);
-    uint32_t type = table->type ? oid : relation ? system_row_type(relation) : 0;
+    uint32_t type = sql_object_type(object) ? oid : relation ? system_row_type(relation) : 0;
     if (type == 0) return;
     struct address element = {OID_PG_TYPE, type, 0};
     add_row(rows, (struct address){OID_PG_TYPE, type + 1, 0}, element, "i");
@@ -89,22 +90,23 @@ static void list_dependencies(struct system_rows *rows) {
     rows->status = sql_graph_build(&rows->system->arena, rows->system->stored, &graph, rows->error);
     for (size_t n = 0; rows->status == STATUS_OK && n < graph.count; n++) {
         const struct sql_graph_node *node = &graph.nodes[n];
-        uint32_t oid = sql_table_oid(node->table->id);
-        add_type_dependencies(rows, node->table);
-        if (node->table->query)
+        uint32_t oid = sql_table_oid(node->object->id);
+        add_type_dependencies(rows, node->object);
+        const struct sql_table *parts = SQL_PARTS(node->object);
+        if (parts->query)
             add_row(rows, (struct address){OID_PG_REWRITE, oid, 0},
                     (struct address){OID_PG_CLASS, oid, 0}, "i");
         for (size_t i = 0; i < node->dependents.count; i++) {
             const struct sql_dependency *edge = &node->dependents.items[i];
-            add_dependency(rows, sql_graph_find(&graph, edge->dependent.id)->table, node->table,
-                           edge);
+            add_dependency(rows, SQL_PARTS(sql_graph_find(&graph, edge->dependent.id)->object),
+                           parts, edge);
         }
     }
     for (size_t i = 0; rows->status == STATUS_OK && i < rows->system->constraint_count; i++) {
         const struct system_constraint *key = &rows->system->constraints[i];
-        if (key->table->kind == AST_DOMAIN)
+        if (key->table->object.kind == AST_DOMAIN)
             add_row(rows, (struct address){OID_PG_CONSTRAINT, key->oid, 0},
-                    (struct address){OID_PG_TYPE, sql_table_oid(key->table->id), 0}, "a");
+                    (struct address){OID_PG_TYPE, sql_table_oid(key->table->object.id), 0}, "a");
         if (key->index)
             add_row(rows, (struct address){OID_PG_CLASS, key->oid, 0},
                     (struct address){OID_PG_CONSTRAINT, key->oid, 0}, "i");
@@ -113,9 +115,10 @@ static void list_dependencies(struct system_rows *rows) {
 
 static void list_rules(struct system_rows *rows) {
     for (size_t i = 0; i < rows->system->stored.count; i++) {
-        const struct sql_table *view = rows->system->stored.items[i];
-        if (view->query)
-            ROW(rows, number(sql_table_oid(view->id)), number(sql_table_oid(view->id)));
+        const struct sql_table *view = sql_object_relation(rows->system->stored.items[i]);
+        if (view && view->query)
+            ROW(rows, number(sql_table_oid(view->object.id)),
+                number(sql_table_oid(view->object.id)));
     }
 }
 
@@ -139,10 +142,10 @@ static void list_role_dependencies(struct system_rows *rows) {
     enum { OID_PG_DATABASE = 1262 };
     const struct sql_context *context = rows->system->context;
     for (size_t i = 0; i < rows->system->stored.count; i++) {
-        const struct sql_table *table = rows->system->stored.items[i];
-        struct address object = {sql_kind(table->kind)->class_oid, sql_table_oid(table->id), 0};
+        const struct sql_object *stored = rows->system->stored.items[i];
+        struct address object = {sql_kind(stored->kind)->class_oid, sql_table_oid(stored->id), 0};
         add_role_dependencies(rows, sql_database_oid(context->catalog.database_id), object,
-                              &table->acl);
+                              &stored->acl);
     }
     for (size_t i = 0; i < context->identity.globals->database_count; i++) {
         const DatabaseDescriptor *database = context->identity.globals->databases[i];

@@ -1,4 +1,5 @@
 /* sql_system_domains.c - the rows of information_schema.domains. */
+#include "sql_parts.h"
 #include "sql_system_internal.h"
 
 /* The standard's description of a type and its modifier. */
@@ -38,22 +39,22 @@ static struct modifiers modifiers_of(struct sql_typed typed) {
     return out;
 }
 
-static void add_domain(struct system_rows *rows, const struct sql_table *domain) {
-    const struct sql_table_column *value = domain->columns;
+static void add_domain(struct system_rows *rows, const struct sql_domain *domain) {
+    const struct sql_table_column *value = &domain->value;
     const struct sql_type_info *base = sql_type_info(value->type.type);
-    const struct sql_enum *labels = sql_table_enum_of(domain, 0);
+    const struct sql_enum *labels = sql_table_enum_of(SQL_PARTS(&domain->object), 0);
     const char *database = rows->system->context->database;
     const char *collation = sql_collation_name(value->collation);
     bool array = sql_type_is_array(value->type.type);
     struct modifiers modifiers = modifiers_of(value->type);
-    ROW(rows, text(database), text(domain->schema), text(domain->name),
+    ROW(rows, text(database), text(domain->object.schema), text(domain->object.name),
         text(array    ? "ARRAY"
              : labels ? "USER-DEFINED"
                       : base->format_name),
         modifiers.characters, modifiers.octets, text(collation ? database : NULL),
         text(collation ? "pg_catalog" : NULL), text(collation), modifiers.precision,
         modifiers.radix, modifiers.scale, modifiers.second_digits,
-        text(system_default_text(rows, domain, value)), text(database),
+        text(system_default_text(rows, &domain->object, value)), text(database),
         text(labels ? labels->schema : "pg_catalog"),
         text(labels ? arena_printf(&rows->system->arena, "%s%s", array ? "_" : "", labels->name)
                     : base->name));
@@ -61,5 +62,6 @@ static void add_domain(struct system_rows *rows, const struct sql_table *domain)
 
 void system_list_domains(struct system_rows *rows) {
     for (size_t i = 0; i < rows->system->type_count; i++)
-        if (rows->system->types[i]->kind == AST_DOMAIN) add_domain(rows, rows->system->types[i]);
+        if (rows->system->types[i]->kind == AST_DOMAIN)
+            add_domain(rows, sql_object_domain(rows->system->types[i]));
 }

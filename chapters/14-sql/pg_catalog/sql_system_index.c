@@ -54,7 +54,7 @@ void system_add_indexes(struct arena *arena, struct sql_table *table,
     static const struct sql_column_statistics selective = {.distinct = ASSUMED_ROWS};
     struct sql_index *list = NULL;
     for (uint32_t i = 0; i < ARRAY_LEN(indexes); i++) {
-        if (strcmp(indexes[i].table, table->name) != 0) continue;
+        if (strcmp(indexes[i].table, table->object.name) != 0) continue;
         struct sql_index_column *key = ARENA_NEW(arena, struct sql_index_column);
         key->column = (uint32_t)sql_table_find_column(table, indexes[i].column);
         key->type = columns[key->column].type;
@@ -62,7 +62,7 @@ void system_add_indexes(struct arena *arena, struct sql_table *table,
         ARENA_GROW(arena, list, table->index_count);
         list[table->index_count++] = (struct sql_index){
             .id = FIRST_INDEX_ID + i,
-            .name = arena_printf(arena, "%s_%s_index", table->name, indexes[i].column),
+            .name = arena_printf(arena, "%s_%s_index", table->object.name, indexes[i].column),
             .columns = key,
             .column_count = 1};
         table->rows = ASSUMED_ROWS;
@@ -148,9 +148,9 @@ static struct system_lookup lookup_of(const struct sql_plan_scan *scan,
                                       struct arena *arena) {
     const struct system_lookup all = {.scope = SYSTEM_ALL};
     const struct sql_table *table = scan->table;
-    if (system_is_empty(table) || sql_is_among(slice_of_string(table->name), independent))
+    if (system_is_empty(table) || sql_is_among(slice_of_string(table->object.name), independent))
         return (struct system_lookup){.scope = SYSTEM_NOTHING};
-    if (sql_table_oid(table->id) == OID_PG_NAMESPACE)
+    if (sql_table_oid(table->object.id) == OID_PG_NAMESPACE)
         return (struct system_lookup){.scope = SYSTEM_SCHEMAS};
     if (scan->index->id == SQL_PRIMARY_INDEX_ID || span_count > LOOKUP_VALUES_MAX) return all;
     enum system_scope scope = indexes[scan->index->id - FIRST_INDEX_ID].scope;
@@ -159,9 +159,10 @@ static struct system_lookup lookup_of(const struct sql_plan_scan *scan,
         if (spans[i].prefix_count == 0 || spans[i].prefix->is_null) return all;
         values[i] = spans[i].prefix[0];
         /* Any descriptor may have constraints without a table, a domain or a parent. */
-        if (strcmp(table->name, "pg_constraint") == 0 && values[i].integer == 0) return all;
+        if (strcmp(table->object.name, "pg_constraint") == 0 && values[i].integer == 0) return all;
     }
-    return (struct system_lookup){scope, values, span_count, strcmp(table->name, "pg_type") == 0};
+    return (struct system_lookup){scope, values, span_count,
+                                  strcmp(table->object.name, "pg_type") == 0};
 }
 
 enum status sql_system_open(struct sql_context *context, const struct sql_plan_scan *scan,

@@ -158,7 +158,7 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
 const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
                                         const char *text, const struct sql_expr *bound);
 /* The default of a column or domain, as the catalogs print it. NULL if there is none. */
-const char *system_default_text(struct system_rows *rows, const struct sql_table *table,
+const char *system_default_text(struct system_rows *rows, const struct sql_object *object,
                                 const struct sql_table_column *column);
 /* As sql_index_declared, with such an expression. */
 struct sql_index_column system_index_column(struct sql_system *system,

@@ -81,7 +81,7 @@ void system_list_schemas(struct system_rows *rows) {
         add_schema(rows, schemas[i].oid, schemas[i].name,
                    schemas[i].oid == OID_PUBLIC ? public : none);
     for (size_t i = 0; i < rows->system->schema_count; i++) {
-        const struct sql_table *schema = rows->system->schemas[i];
+        const struct sql_object *schema = rows->system->schemas[i];
         add_schema(rows, sql_table_oid(schema->id), schema->name, schema->acl);
     }
 }
@@ -121,12 +121,12 @@ static enum status find_relation(struct sql_context *context, const char *schema
                                  uint32_t *out, struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     struct sql_catalog_pins *outer = context->catalog.pins;
-    const struct sql_table *table;
+    const struct sql_object *object;
     context->catalog.pins = outer != NULL ? outer : &pins; /* a binding needs it for longer */
     context->catalog.loose = system_reads_loosely(context);
-    enum status status = sql_system_find_table(context, schema, name, &table, error);
+    enum status status = sql_system_find_table(context, schema, name, &object, error);
     context->catalog.loose = false;
-    if (status == STATUS_OK && sql_is_relation(table)) *out = sql_table_oid(table->id);
+    if (status == STATUS_OK && sql_is_relation(object)) *out = sql_table_oid(object->id);
     context->catalog.pins = outer;
     sql_catalog_pins_release(&pins);
     if (status != STATUS_INVALID) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -212,8 +212,8 @@ static const char *plain_name(const struct sql_system *system, enum sql_type typ
     switch (type) {
     case SQL_REGCLASS:
         if (relation == NULL) return NULL;
-        if (!system_is_visible(system, relation->table->schema, relation->name))
-            *schema = relation->table->schema;
+        if (!system_is_visible(system, relation->table->object.schema, relation->name))
+            *schema = relation->table->object.schema;
         return relation->name;
     case SQL_REGPROC:
         return system_function_name(oid);

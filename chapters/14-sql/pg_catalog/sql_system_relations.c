@@ -6,6 +6,7 @@
 #include "sql_datetime.h"
 #include "sql_domain.h"
 #include "sql_index_method.h"
+#include "sql_parts.h"
 #include "sql_planner.h"
 #include "sql_system_calls.h"
 #include "sql_system_globals.h"
@@ -49,10 +50,10 @@ static const char *table_options(struct arena *arena, const struct sql_table *ta
 }
 
 /* Rows of statistics are newer than the descriptors. The transaction may have written some. */
-static struct sql_catalog_tables read_analyzed(struct system_rows *rows,
-                                               const struct sql_catalog_ids *only) {
+static struct sql_catalog_objects read_analyzed(struct system_rows *rows,
+                                                const struct sql_catalog_ids *only) {
     struct sql_context *context = rows->system->context;
-    struct sql_catalog_tables analyzed = {0};
+    struct sql_catalog_objects analyzed = {0};
     bool own = context->catalog.changed;
     struct txn *txn =
         own ? context->txn : txn_begin(context->server->options.txns, &context->request);
@@ -64,14 +65,14 @@ static struct sql_catalog_tables read_analyzed(struct system_rows *rows,
 
 /* pg_class.reltuples; -1: unknown. Consumes `analyzed`, which is in the order of the relations. */
 static struct sql_datum estimated_rows(const struct system_relation *relation,
-                                       struct sql_catalog_tables *analyzed) {
-    double count = relation->table->kind == AST_SEQUENCE ? 1 : relation->table->rows;
-    if (count == 0 || sql_system_is(relation->table)) count = -1;
-    while (analyzed->count > 0 && analyzed->items[0]->id < relation->table->id &&
-           !sql_system_is(relation->table))
+                                       struct sql_catalog_objects *analyzed) {
+    double count = relation->table->object.kind == AST_SEQUENCE ? 1 : relation->table->rows;
+    if (count == 0 || sql_system_is(&relation->table->object)) count = -1;
+    while (analyzed->count > 0 && analyzed->items[0]->id < relation->table->object.id &&
+           !sql_system_is(&relation->table->object))
         analyzed->items++, analyzed->count--;
-    if (analyzed->count > 0 && analyzed->items[0]->id == relation->table->id)
-        count = analyzed->items[0]->rows;
+    if (analyzed->count > 0 && analyzed->items[0]->id == relation->table->object.id)
+        count = sql_object_table(analyzed->items[0])->rows;
     if (relation->index && relation->index->predicate) count = -1;
     return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
 }
@@ -79,10 +80,10 @@ static struct sql_datum estimated_rows(const struct system_relation *relation,
 enum status system_row_count(struct sql_system *system, const struct system_relation *relation,
                              int64_t *out, struct sql_error *error) {
     *out = 0;
-    if (!relation || relation->index || !sql_has_rows(relation->table)) return STATUS_OK;
-    uint64_t id = relation->table->id;
+    if (!relation || relation->index || !sql_has_rows(&relation->table->object)) return STATUS_OK;
+    uint64_t id = relation->table->object.id;
     struct system_rows rows = {.system = system, .error = error};
-    struct sql_catalog_tables analyzed = read_analyzed(&rows, &(struct sql_catalog_ids){&id, 1});
+    struct sql_catalog_objects analyzed = read_analyzed(&rows, &(struct sql_catalog_ids){&id, 1});
     double count = estimated_rows(relation, &analyzed).float8;
     if (count > 0) *out = (int64_t)count;
     return rows.status;
@@ -97,7 +98,7 @@ static uint32_t attribute_count(const struct system_relation *relation) {
 
 /* One catalog for all databases. */
 static bool is_shared(const struct system_relation *relation) {
-    return sql_system_is(relation->table) &&
+    return sql_system_is(&relation->table->object) &&
            sql_is_among(
                slice_of_string(relation->name),
                " pg_auth_members pg_authid pg_database pg_db_role_setting pg_parameter_acl "
@@ -107,8 +108,9 @@ static bool is_shared(const struct system_relation *relation) {
 static enum ast_relation_kind kind_of(const struct system_relation *relation) {
     const struct sql_table *table = relation->table;
     if (relation->index) return AST_INDEX;
-    if (sql_system_is(table)) return relation->oid >= OID_FIRST_VIEW ? AST_VIEW : AST_TABLE;
-    return sql_is_view(table) ? AST_VIEW : table->kind;
+    if (sql_system_is(&table->object))
+        return relation->oid >= OID_FIRST_VIEW ? AST_VIEW : AST_TABLE;
+    return sql_is_view(table) ? AST_VIEW : table->object.kind;
 }
 
 /* In PostgreSQL, triggers also enforce the foreign keys from and to a table. */
@@ -118,37 +120,39 @@ static bool has_triggers(const struct sql_table *table) {
 
 static void list_classes(struct system_rows *rows) {
     enum { OID_GLOBAL_TABLESPACE = 1664 };
-    struct sql_catalog_tables analyzed =
+    struct sql_catalog_objects analyzed =
         read_analyzed(rows, rows->system->scope == SYSTEM_ALL ? NULL : &rows->system->subjects);
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
         enum ast_relation_kind kind = kind_of(relation);
         bool is_heap = sql_kind(kind)->has_rows;
-        bool is_stored = sql_has_rows(table) && kind != AST_VIEW && !sql_system_is(table);
+        bool is_stored =
+            sql_has_rows(&table->object) && kind != AST_VIEW && !sql_system_is(&table->object);
         ROW(rows, number(relation->oid), text(relation->name),
-            number(system_schema_oid(rows->system, table->schema)),
-            number(system_row_type(relation)), number(sql_acl_owner(&table->acl)),
+            number(system_schema_oid(rows->system, table->object.schema)),
+            number(system_row_type(relation)), number(sql_acl_owner(&table->object.acl)),
             number(index     ? sql_index_methods[index->method].oid
                    : is_heap ? OID_HEAP
                              : 0),
             number(is_stored ? (int64_t)sql_table_storage(table) : 0),
             number(is_shared(relation) ? OID_GLOBAL_TABLESPACE : 0),
             estimated_rows(relation, &analyzed),
-            truth(index == NULL && !sql_system_is(table) &&
+            truth(index == NULL && !sql_system_is(&table->object) &&
                   (table->key_name != NULL || table->index_count > 1)),
             truth(is_shared(relation)),
-            text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t"
-                 : table->unlogged                         ? "u"
-                                                           : "p"),
+            text(strncmp(table->object.schema, "pg_temp", 7) == 0 ? "t"
+                 : table->unlogged                                ? "u"
+                                                                  : "p"),
             text(sql_kind(kind)->relkind), number(attribute_count(relation)),
             number(index == NULL ? public_checks(table) : 0),
             truth(kind == AST_VIEW || kind == AST_MATERIALIZED_VIEW),
             truth(index == NULL && has_triggers(table)),
             truth(index != NULL || !table->unpopulated),
-            text(is_heap && !sql_system_is(table) ? "d" : "n"),
-            index ? text(NULL)
-                  : system_acl_text(rows->system->context, &table->acl, &rows->system->arena),
+            text(is_heap && !sql_system_is(&table->object) ? "d" : "n"),
+            index
+                ? text(NULL)
+                : system_acl_text(rows->system->context, &table->object.acl, &rows->system->arena),
             text(index ? option_list(&rows->system->arena, index->options, index->option_count)
                        : table_options(&rows->system->arena, table)));
     }
@@ -258,11 +262,11 @@ static bool name_object(void *arg, struct sql_expr *expr) {
 }
 
 /* As written if it means something to a statement only. */
-const char *system_default_text(struct system_rows *rows, const struct sql_table *table,
+const char *system_default_text(struct system_rows *rows, const struct sql_object *object,
                                 const struct sql_table_column *column) {
     struct sql_expr *value =
-        system_definition(rows->system, table, column->default_text, column->type);
-    if (value == NULL) return system_shown_text(rows->system, table, column->default_text);
+        system_definition(rows->system, SQL_PARTS(object), column->default_text, column->type);
+    if (value == NULL) return system_shown_text(rows->system, object, column->default_text);
     (void)sql_expr_walk(value, name_object, rows);
     return sql_expr_text(&rows->system->arena, value);
 }
@@ -273,7 +277,8 @@ static void list_defaults(struct system_rows *rows) {
             const struct sql_table_column *column = &relation->table->columns[i];
             if (column->default_text == NULL || column->generation >= AST_IDENTITY) continue;
             ROW(rows, number(system_default_oid(relation->oid, column->id)), number(relation->oid),
-                number(column->id), text(system_default_text(rows, relation->table, column)));
+                number(column->id),
+                text(system_default_text(rows, &relation->table->object, column)));
         }
     }
 }
@@ -333,7 +338,7 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
     }
     for (uint32_t i = 0; i < index->included_count; i++)
         keys = join(arena, keys, ' ', table->columns[index->included[i]].id);
-    ROW(rows, number(relation->oid), number(sql_table_oid(table->id)),
+    ROW(rows, number(relation->oid), number(sql_table_oid(table->object.id)),
         number(index->column_count + index->included_count), number(index->column_count),
         truth(index->unique), truth(index->nulls_not_distinct),
         truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->clustered),
@@ -388,7 +393,7 @@ static const char *join_ids(struct arena *arena, const uint32_t *ids, uint32_t c
 static uint32_t referenced_index(const struct sql_table *parent,
                                  const struct sql_foreign_key *key) {
     const struct sql_index *index = sql_catalog_referred_index(parent, key, NULL);
-    return index ? system_index_oid(parent->id, index->id) : 0;
+    return index ? system_index_oid(parent->object.id, index->id) : 0;
 }
 
 static void add_foreign_key(struct system_rows *rows, const struct system_constraint *constraint) {
@@ -399,8 +404,9 @@ static void add_foreign_key(struct system_rows *rows, const struct system_constr
     uint32_t parent_oid = sql_table_oid(key->parent_id);
     const struct system_relation *parent = system_find_relation(rows->system, parent_oid);
     ROW(rows, number(constraint->oid), text(constraint->name),
-        number(system_schema_oid(rows->system, table->schema)), text("f"), truth(key->deferrable),
-        truth(key->deferred), truth(!key->not_valid), number(sql_table_oid(table->id)), number(0),
+        number(system_schema_oid(rows->system, table->object.schema)), text("f"),
+        truth(key->deferrable), truth(key->deferred), truth(!key->not_valid),
+        number(sql_table_oid(table->object.id)), number(0),
         number(parent == NULL ? 0 : referenced_index(parent->table, key)), number(parent_oid),
         text(actions[key->on_update]), text(actions[key->on_delete]), text("s"), truth(true),
         text(join_ids(arena, key->column_ids, key->column_count)),
@@ -418,14 +424,14 @@ static void list_constraints(struct system_rows *rows) {
             add_foreign_key(rows, constraint);
             continue;
         }
-        bool of_domain = table->kind == AST_DOMAIN;
+        bool of_domain = table->object.kind == AST_DOMAIN;
         const char *columns = index != NULL ? key_columns(arena, table, index)
                                             : checked_columns(arena, table, constraint->check);
         ROW(rows, number(constraint->oid), text(constraint->name),
-            number(system_schema_oid(rows->system, table->schema)), text(constraint->type),
+            number(system_schema_oid(rows->system, table->object.schema)), text(constraint->type),
             truth(false), truth(false), truth(index != NULL || !constraint->check->not_valid),
-            number(of_domain ? 0 : sql_table_oid(table->id)),
-            number(of_domain ? sql_table_oid(table->id) : 0),
+            number(of_domain ? 0 : sql_table_oid(table->object.id)),
+            number(of_domain ? sql_table_oid(table->object.id) : 0),
             number(index == NULL ? 0 : constraint->oid), number(0), text(" "), text(" "), text(" "),
             truth(index != NULL), text(of_domain ? NULL : arena_printf(arena, "{%s}", columns)),
             text(NULL),

@@ -34,18 +34,18 @@ struct sql_system {
     bool has_built_in;               /* the system's own tables are among the relations */
     struct sql_context *context;     /* while its statement runs */
     struct arena arena;
-    struct sql_catalog_tables stored;        /* of all kinds, by ID */
+    struct sql_catalog_objects stored;       /* of all kinds, by ID */
     const struct system_relation *relations; /* by OID */
     const struct system_relation *by_name;   /* the same, by name and schema */
     size_t relation_count;
     const struct system_constraint *constraints; /* by OID */
     size_t constraint_count;
-    struct system_rows *made;         /* the tables that were read */
-    const struct sql_table **schemas; /* excluding those that every database has */
+    struct system_rows *made;          /* the tables that were read */
+    const struct sql_object **schemas; /* excluding those that every database has */
     size_t schema_count;
-    const struct sql_table **types; /* by OID */
+    const struct sql_object **types; /* by OID */
     size_t type_count;
-    const struct sql_table **functions; /* stored ones, by OID */
+    const struct sql_stored_function **functions; /* stored ones, by OID */
     size_t function_count;
     /* The first failure to read the catalog while a definition was printed. */
     enum status status;
@@ -72,7 +72,7 @@ enum status system_about(struct sql_context *context, uint32_t oid, struct sql_s
 /* NULL if there is none. */
 const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid);
 /* By the OID of the type or of its array type. NULL if there is none. */
-const struct sql_table *system_find_type(const struct sql_system *system, uint32_t oid);
+const struct sql_object *system_find_type(const struct sql_system *system, uint32_t oid);
 /* The OID of a relation's row type; its array type has the next one. 0: it has none. */
 uint32_t system_row_type(const struct system_relation *relation);
 uint32_t system_schema_oid(const struct sql_system *system, const char *schema);

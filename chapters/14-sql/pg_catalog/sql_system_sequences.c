@@ -14,9 +14,10 @@ static void for_each_sequence(struct system_rows *rows, bool latest, add_sequenc
     for (size_t i = 0; i < system->relation_count && rows->status == STATUS_OK; i++) {
         const struct system_relation *relation = &system->relations[i];
         struct sql_sequence sequence;
-        if (relation->index != NULL || relation->table->kind != AST_SEQUENCE) continue;
-        uint64_t id = relation->table->id;
-        bool is_foreign = sql_path_is_of_other_session(system->context, relation->table->schema);
+        if (relation->index != NULL || relation->table->object.kind != AST_SEQUENCE) continue;
+        uint64_t id = relation->table->object.id;
+        bool is_foreign =
+            sql_path_is_of_other_session(system->context, relation->table->object.schema);
         if (is_foreign && latest) continue; /* as in PostgreSQL's pg_sequences */
         rows->status =
             latest ? sql_sequence_read_latest(system->context, id, &sequence, rows->error)
@@ -38,14 +39,14 @@ static void add_state(struct system_rows *rows, const struct system_relation *re
     struct sql_context *context = rows->system->context;
     struct sql_error why = {0};
     enum status readable =
-        sql_access_check_sequence(context, relation->table->id, relation->name,
+        sql_access_check_sequence(context, relation->table->object.id, relation->name,
                                   SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_USAGE, &why);
     if (readable != STATUS_OK && readable != STATUS_INVALID && readable != STATUS_CONFLICT) {
         rows->status = readable;
         *rows->error = why;
     }
-    ROW(rows, text(relation->table->schema), text(relation->name),
-        text(sql_role_name(context, sql_acl_owner(&relation->table->acl))),
+    ROW(rows, text(relation->table->object.schema), text(relation->name),
+        text(sql_role_name(context, sql_acl_owner(&relation->table->object.acl))),
         number(sql_type_info(s->type)->oid), number(s->start), number(s->minimum),
         number(s->maximum), number(s->increment), truth(s->cycle), number(s->cache),
         s->is_called && readable == STATUS_OK ? number(s->last_value) : sql_datum_null(SQL_INT8));
@@ -56,12 +57,12 @@ enum status system_last_value(struct sql_context *context, const struct system_r
     struct sql_sequence sequence;
     if (relation == NULL)
         return sql_error_set(error, SQLSTATE_UNDEFINED_TABLE, "sequence does not exist");
-    if (relation->index != NULL || relation->table->kind != AST_SEQUENCE)
+    if (relation->index != NULL || relation->table->object.kind != AST_SEQUENCE)
         return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                              relation->name);
-    TRY(sql_access_check_sequence(context, relation->table->id, relation->name,
+    TRY(sql_access_check_sequence(context, relation->table->object.id, relation->name,
                                   SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_USAGE, error));
-    TRY(sql_sequence_read_latest(context, relation->table->id, &sequence, error));
+    TRY(sql_sequence_read_latest(context, relation->table->object.id, &sequence, error));
     *out = sequence.is_called ? number(sequence.last_value) : sql_datum_null(SQL_INT8);
     return STATUS_OK;
 }
@@ -74,9 +75,9 @@ static void list_states(struct system_rows *rows) { for_each_sequence(rows, true
 static const struct system_relation *find_owned(struct sql_system *system, uint64_t table_id,
                                                 uint32_t column_id) {
     for (size_t i = 0; i < system->stored.count; i++) {
-        const struct sql_table *sequence = system->stored.items[i];
-        if (sequence->owner_id == table_id && sequence->owner_column_id == column_id)
-            return system_find_relation(system, sql_table_oid(sequence->id));
+        const struct sql_table *sequence = sql_object_relation(system->stored.items[i]);
+        if (sequence && sequence->owner_id == table_id && sequence->owner_column_id == column_id)
+            return system_find_relation(system, sql_table_oid(sequence->object.id));
     }
     return NULL;
 }
@@ -98,10 +99,10 @@ enum status system_serial_sequence(struct sql_context *context, struct arena *ar
                              owner->name);
     }
     const struct sql_table_column *found = &owner->table->columns[place];
-    *out = find_owned(system, owner->table->id, found->id);
-    if (*out || (owner->table->version == 1 && found->sequence_id == 0)) return STATUS_OK;
+    *out = find_owned(system, owner->table->object.id, found->id);
+    if (*out || (owner->table->object.version == 1 && found->sequence_id == 0)) return STATUS_OK;
     TRY(system_for(context, &(struct system_lookup){.scope = SYSTEM_ALL}, &system, error));
-    *out = find_owned(system, owner->table->id, found->id);
+    *out = find_owned(system, owner->table->object.id, found->id);
     return STATUS_OK;
 }
 

@@ -48,7 +48,7 @@ const char *system_comment(const struct sql_system *system, uint32_t oid, uint32
             return system->stored.items[i]->comment;
     if (relation == NULL || of_constraint) return NULL;
     if (column_id == 0)
-        return relation->index ? relation->index->comment : relation->table->comment;
+        return relation->index ? relation->index->comment : relation->table->object.comment;
     const struct sql_table_column *column = sql_table_public_column(relation->table, column_id);
     return column == NULL || relation->index ? NULL : column->comment;
 }
@@ -63,7 +63,7 @@ static void list_descriptions(struct system_rows *rows) {
     const struct sql_system *system = rows->system;
     add_description(rows, OID_PG_NAMESPACE, OID_PUBLIC, 0);
     for (size_t i = 0; i < system->stored.count; i++) {
-        const struct sql_table *object = system->stored.items[i];
+        const struct sql_object *object = system->stored.items[i];
         if (object->comment && !sql_is_relation(object))
             add_description(rows, sql_kind(object->kind)->class_oid, sql_table_oid(object->id), 0);
     }

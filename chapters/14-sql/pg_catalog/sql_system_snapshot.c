@@ -6,6 +6,7 @@
 
 #include "mem.h"
 #include "sql_catalog_store.h"
+#include "sql_parts.h"
 #include "sql_system_globals.h"
 
 /* Beyond these, one pass over the catalog is cheaper than more round trips. */
@@ -22,15 +23,16 @@ static void add_relations(struct sql_system *system, struct system_relation **re
     for (uint32_t i = 0; i <= table->index_count; i++) {
         const struct sql_index *index = i == 0 ? NULL : &table->indexes[i - 1];
         /* The hidden key, the copy that REINDEX builds and a system table's index are not shown. */
-        if (index != NULL && (index->name == NULL || index->replaces || sql_system_is(table)))
+        if (index != NULL &&
+            (index->name == NULL || index->replaces || sql_system_is(&table->object)))
             continue;
         ARENA_GROW(&system->arena, *relations, system->relation_count);
-        (*relations)[system->relation_count++] =
-            (struct system_relation){.oid = index == NULL ? sql_table_oid(table->id)
-                                                          : system_index_oid(table->id, index->id),
-                                     .name = index == NULL ? table->name : index->name,
-                                     .table = table,
-                                     .index = index};
+        (*relations)[system->relation_count++] = (struct system_relation){
+            .oid = index == NULL ? sql_table_oid(table->object.id)
+                                 : system_index_oid(table->object.id, index->id),
+            .name = index == NULL ? table->object.name : index->name,
+            .table = table,
+            .index = index};
     }
 }
 
@@ -43,16 +45,17 @@ static void add_constraint(struct sql_system *system, struct system_constraint *
 /* Those without an index have OIDs from behind the last one of the table's indexes. */
 static void add_constraints(struct sql_system *system, struct system_constraint **constraints,
                             const struct sql_table *table) {
-    uint32_t last = sql_table_oid(table->id) + 255;
+    uint32_t last = sql_table_oid(table->object.id) + 255;
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         if (!index->constraint || index->state != SQL_PUBLIC) continue;
-        add_constraint(system, constraints,
-                       (struct system_constraint){.oid = system_index_oid(table->id, index->id),
-                                                  .name = index->name,
-                                                  .type = i == 0 ? "p" : "u",
-                                                  .table = table,
-                                                  .index = index});
+        add_constraint(
+            system, constraints,
+            (struct system_constraint){.oid = system_index_oid(table->object.id, index->id),
+                                       .name = index->name,
+                                       .type = i == 0 ? "p" : "u",
+                                       .table = table,
+                                       .index = index});
     }
     for (uint32_t i = 0; i < table->check_count; i++) {
         const struct sql_table_check *check = &table->checks[i];
@@ -95,37 +98,39 @@ const struct system_constraint *system_find_constraint(const struct sql_system *
 static int compare_names(const void *a, const void *b) {
     const struct system_relation *left = a, *right = b;
     int order = strcmp(left->name, right->name);
-    return order != 0 ? order : strcmp(left->table->schema, right->table->schema);
+    return order != 0 ? order : strcmp(left->table->object.schema, right->table->object.schema);
 }
 
 bool system_has_relation(const struct sql_system *system, const char *schema, const char *name) {
-    struct system_relation key = {.name = name, .table = &(struct sql_table){.schema = schema}};
+    struct system_relation key = {.name = name,
+                                  .table = &(struct sql_table){.object.schema = schema}};
     return system->by_name &&
            bsearch(&key, system->by_name, system->relation_count, sizeof key, compare_names);
 }
 
 /* `stored` is in order of ids. */
-static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
+static void arrange(struct sql_system *system, struct sql_catalog_objects stored,
                     bool with_built_in) {
     struct system_relation *relations = NULL;
     struct system_constraint *constraints = NULL;
     for (size_t i = 0; with_built_in && system_table_at(system->context, i); i++)
         add_relations(system, &relations, system_table_at(system->context, i));
     for (size_t i = 0; i < stored.count; i++) {
-        const struct sql_table *table = stored.items[i];
-        if (table->kind == AST_SCHEMA) {
+        const struct sql_object *object = stored.items[i];
+        if (object->kind == AST_SCHEMA) {
             ARENA_GROW(&system->arena, system->schemas, system->schema_count);
-            system->schemas[system->schema_count++] = table;
-        } else if (table->function) {
+            system->schemas[system->schema_count++] = object;
+        } else if (sql_object_routine(object)) {
             ARENA_GROW(&system->arena, system->functions, system->function_count);
-            system->functions[system->function_count++] = table;
-        } else if (table->type) {
+            system->functions[system->function_count++] = sql_object_function(object);
+        } else if (sql_object_type(object)) {
             ARENA_GROW(&system->arena, system->types, system->type_count);
-            system->types[system->type_count++] = table;
-            add_constraints(system, &constraints, table);
-        } else if (sql_is_relation(table)) {
-            add_relations(system, &relations, table);
-            add_constraints(system, &constraints, table);
+            system->types[system->type_count++] = object;
+            add_constraints(system, &constraints,
+                            sql_object_parts(object, ARENA_NEW(&system->arena, struct sql_table)));
+        } else if (sql_is_relation(object)) {
+            add_relations(system, &relations, sql_object_table(object));
+            add_constraints(system, &constraints, sql_object_table(object));
         }
     }
     if (relations) {
@@ -149,7 +154,7 @@ struct loader {
     struct sql_catalog_view *catalog;
     struct sql_catalog_ids wanted;
     size_t read_count; /* of `wanted` */
-    struct sql_catalog_tables tables;
+    struct sql_catalog_objects tables;
     bool with_built_in;
     struct sql_error *error;
 };
@@ -224,33 +229,37 @@ static enum status read_subjects(struct loader *loader, const struct system_look
     }
     TRY(read_wanted(loader));
     for (size_t i = 0; lookup->scope == SYSTEM_BY_PARENT && i < loader->tables.count; i++) {
-        for (uint32_t r = 0; r < loader->tables.items[i]->referrer_count; r++)
-            want(loader, loader->tables.items[i]->referrers[r]);
+        const struct sql_table *table = sql_object_relation(loader->tables.items[i]);
+        for (uint32_t r = 0; table && r < table->referrer_count; r++)
+            want(loader, table->referrers[r]);
     }
     return read_wanted(loader);
 }
 
-static enum status want_mentioned(struct loader *loader, const struct sql_table *table) {
-    if (table->kind != AST_SCHEMA && strcmp(table->schema, "public") != 0)
-        TRY(want_named(loader, "", table->schema));
+static enum status want_mentioned(struct loader *loader, const struct sql_object *object) {
+    const struct sql_table *table = SQL_PARTS(object);
+    const RoutineDescriptor *function = sql_object_routine(object);
+    if (object->kind != AST_SCHEMA && strcmp(object->schema, "public") != 0)
+        TRY(want_named(loader, "", object->schema));
     for (uint32_t i = 0; i < table->foreign_key_count; i++)
         want(loader, table->foreign_keys[i].parent_id);
     for (uint32_t i = 0; i < table->column_count; i++)
         want(loader, table->columns[i].sequence_id);
-    for (uint32_t i = 0; i < table->copies.enum_count; i++)
-        want(loader, sql_table_id(table->copies.enums[i].type));
-    if (table->function) want(loader, table->function->result_table);
+    for (uint32_t i = 0; i < object->copies.enum_count; i++)
+        want(loader, sql_table_id(object->copies.enums[i].type));
+    if (function) want(loader, function->result_table);
     return STATUS_OK;
 }
 
 /* A name is printed with its schema if an object earlier in the search path hides it. */
-static enum status want_hiding(struct loader *loader, const struct sql_table *table) {
+static enum status want_hiding(struct loader *loader, const struct sql_object *object) {
     const char *const *path = loader->catalog->path;
+    const struct sql_table *table = SQL_PARTS(object);
     size_t position = 0;
-    while (path[position] && strcmp(path[position], table->schema) != 0)
+    while (path[position] && strcmp(path[position], object->schema) != 0)
         position++;
     for (size_t s = 0; path[position] && s < position; s++) {
-        TRY(want_named(loader, path[s], table->name));
+        TRY(want_named(loader, path[s], object->name));
         for (uint32_t i = 0; i < table->index_count; i++) {
             if (table->indexes[i].name) TRY(want_named(loader, path[s], table->indexes[i].name));
         }
@@ -259,18 +268,18 @@ static enum status want_hiding(struct loader *loader, const struct sql_table *ta
 }
 
 /* Types compete for the names of their arrays only if one of them begins with an underscore. */
-static enum status widen_for_arrays(struct loader *loader, const struct sql_table *table) {
-    const char *array = arena_printf(&loader->system->arena, "_%s", table->name);
+static enum status widen_for_arrays(struct loader *loader, const struct sql_object *object) {
+    const char *array = arena_printf(&loader->system->arena, "_%s", object->name);
     struct sql_catalog_name found;
     enum status status =
-        sql_catalog_look_up(loader->catalog, table->schema, array, &found, loader->error);
-    if (status == STATUS_OK || table->name[0] == '_') loader->system->scope = SYSTEM_ALL;
+        sql_catalog_look_up(loader->catalog, object->schema, array, &found, loader->error);
+    if (status == STATUS_OK || object->name[0] == '_') loader->system->scope = SYSTEM_ALL;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 static int compare_ids(const void *a, const void *b) {
-    uint64_t left = (*(const struct sql_table *const *)a)->id,
-             right = (*(const struct sql_table *const *)b)->id;
+    uint64_t left = (*(const struct sql_object *const *)a)->id,
+             right = (*(const struct sql_object *const *)b)->id;
     return (left > right) - (left < right);
 }
 
@@ -298,7 +307,7 @@ static enum status load(struct sql_system *system, const struct system_lookup *l
             TRY(want_hiding(&loader, loader.tables.items[i]));
         TRY(read_wanted(&loader));
         if (loader.tables.count > 1)
-            qsort(loader.tables.items, loader.tables.count, sizeof(struct sql_table *),
+            qsort(loader.tables.items, loader.tables.count, sizeof(struct sql_object *),
                   compare_ids);
     }
     system->has_built_in = loader.with_built_in || system->scope == SYSTEM_ALL;

@@ -33,7 +33,8 @@ static bool all_travel(struct sql_expr *const *exprs, uint32_t count) {
 }
 
 static bool scan_travels(const struct sql_plan_scan *scan) {
-    bool rows = scan->index == &scan->table->indexes[0] && scan->table->id < SQL_SYSTEM_TABLES;
+    bool rows =
+        scan->index == &scan->table->indexes[0] && scan->table->object.id < SQL_SYSTEM_TABLES;
     /* results cannot be merged */
     if (scan->ordered && sql_table_shards(scan->table) > 0) return false;
     return rows && !scan->points && !scan->for_write && scan->recheck == NULL &&

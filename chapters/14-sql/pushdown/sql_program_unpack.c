@@ -214,7 +214,7 @@ static bool unpack_scan(const ProgramNode *wire, struct sql_plan *plan, struct a
     *index =
         (struct sql_index){.id = SQL_PRIMARY_INDEX_ID, .columns = keys, .column_count = key_count};
     *table = (struct sql_table){.storage_id = wire->table_id,
-                                .name = "",
+                                .object.name = "",
                                 .columns = columns,
                                 .column_count = (uint32_t)count,
                                 .key = numbers,

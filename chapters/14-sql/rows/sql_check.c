@@ -225,7 +225,6 @@ enum status sql_check_page(struct txn *txn, const struct sql_table *table,
                            struct sql_check_page *page, struct arena *arena,
                            struct sql_error *error) {
     struct comparison check = {.txn = txn, .table = table, .page = page, .arena = arena};
-    if (!sql_is_relation(table)) return sql_error_from_status(error, STATUS_NOT_FOUND);
     if (page->index_id == SQL_PRIMARY_INDEX_ID) return check_labels(&check, error);
     for (uint32_t i = 1; i < table->index_count; i++)
         if (table->indexes[i].id == page->index_id && table->indexes[i].state == SQL_PUBLIC)

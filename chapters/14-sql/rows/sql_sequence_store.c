@@ -21,7 +21,7 @@ void sql_sequence_describe(struct sql_table *table) {
     };
     static const uint32_t key[] = {3};
     static const struct sql_index primary[] = {{.id = SQL_PRIMARY_INDEX_ID}};
-    table->kind = AST_SEQUENCE;
+    table->object.kind = AST_SEQUENCE;
     table->columns = columns;
     table->column_count = ARRAY_LEN(columns);
     table->key = key;

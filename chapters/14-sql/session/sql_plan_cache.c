@@ -305,11 +305,11 @@ static bool all_fit(struct sql_session *session, const struct sql_plan *plan,
 static enum status check_name(struct sql_context *context, const struct sql_table *table,
                               struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
-    const struct sql_table *found = NULL;
+    const struct sql_object *found = NULL;
     context->catalog.pins = &pins;
-    enum status status = sql_system_find_table(context, NULL, table->name, &found, error);
+    enum status status = sql_system_find_table(context, NULL, table->object.name, &found, error);
     context->catalog.pins = NULL;
-    if (status == STATUS_OK && found->id != table->id) status = STATUS_NOT_FOUND;
+    if (status == STATUS_OK && found->id != table->object.id) status = STATUS_NOT_FOUND;
     sql_catalog_pins_release(&pins);
     return status;
 }

@@ -45,20 +45,20 @@ void sql_portals_close(struct sql_session *session, enum sql_portals which) {
 }
 
 /* Of the statements from `running` outward, only one counts that needs all of `privileges`. */
-static bool is_in_use(const struct sql_session *session, const struct sql_table *table,
+static bool is_in_use(const struct sql_session *session, const struct sql_object *object,
                       const struct sql_running *running, uint32_t privileges, struct arena *arena) {
     for (const struct sql_portal *portal = session->portals; portal != NULL;
          portal = portal->next) {
         if (portal->run == NULL || portal->held || portal->prepared->statement->kind != AST_SELECT)
             continue;
-        struct sql_catalog_tables read = sql_catalog_pinned(&portal->prepared->pins, arena);
+        struct sql_catalog_objects read = sql_catalog_pinned(&portal->prepared->pins, arena);
         for (size_t i = 0; i < read.count; i++)
-            if (read.items[i]->id == table->id) return true;
+            if (read.items[i]->id == object->id) return true;
     }
     for (const struct sql_running *at = running; at; at = at->outer) {
         for (uint32_t i = 0; i < at->bound->access_count; i++) {
             const struct bound_access *access = &at->bound->accesses[i];
-            if (access->table->id == table->id && (access->privileges & privileges) == privileges)
+            if (access->object->id == object->id && (access->privileges & privileges) == privileges)
                 return true;
         }
     }
@@ -67,23 +67,23 @@ static bool is_in_use(const struct sql_session *session, const struct sql_table 
 
 bool sql_portals_read_table(const struct sql_session *session, const struct sql_table *table) {
     struct arena arena = {0};
-    bool reads =
-        is_in_use(session, table, session->context.running->outer, SQL_PRIVILEGE_SELECT, &arena);
+    bool reads = is_in_use(session, &table->object, session->context.running->outer,
+                           SQL_PRIVILEGE_SELECT, &arena);
     arena_deinit(&arena);
     return reads;
 }
 
-enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
-                                   const char *command, struct arena *arena,
-                                   struct sql_error *error) {
-    if (sql_has_rows(table) && is_in_use(session, table, session->context.running, 0, arena))
+enum status sql_portals_refuse_use(const struct sql_session *session,
+                                   const struct sql_object *object, const char *command,
+                                   struct arena *arena, struct sql_error *error) {
+    if (sql_has_rows(object) && is_in_use(session, object, session->context.running, 0, arena))
         return sql_error_set(
             error, "55006",
             "cannot %s \"%s\" because it is being used by active queries in this session", command,
-            table->name);
-    if (!sql_references_wait(&session->context, table->id)) return STATUS_OK;
+            object->name);
+    if (!sql_references_wait(&session->context, object->id)) return STATUS_OK;
     return sql_error_set(error, "55006", "cannot %s \"%s\" because it has pending trigger events",
-                         command, table->name);
+                         command, object->name);
 }
 
 void sql_portals_hold(struct sql_session *session) {

@@ -45,9 +45,9 @@ enum sql_portals {
 void sql_portals_close(struct sql_session *session, enum sql_portals which);
 /* 55006 if an open cursor reads the table, which `command` would change under it, or if writes to
  * it wait for a deferred key. */
-enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
-                                   const char *command, struct arena *arena,
-                                   struct sql_error *error) MUST_CHECK;
+enum status sql_portals_refuse_use(const struct sql_session *session,
+                                   const struct sql_object *object, const char *command,
+                                   struct arena *arena, struct sql_error *error) MUST_CHECK;
 /* Does an open cursor, or a statement around the running one, read the table? A statement must be
  * running. */
 bool sql_portals_read_table(const struct sql_session *session, const struct sql_table *table);

@@ -228,7 +228,7 @@ static bool writes_only_temporary(const struct sql_prepared *prepared) {
     for (uint32_t i = 0; i < prepared->bound->access_count; i++) {
         const struct bound_access *access = &prepared->bound->accesses[i];
         bool only_reads = (access->privileges & ~(uint32_t)SQL_PRIVILEGE_SELECT) == 0;
-        if (!only_reads && sql_path_temporary_node(access->table->schema) == 0) return false;
+        if (!only_reads && sql_path_temporary_node(access->object->schema) == 0) return false;
     }
     return true;
 }

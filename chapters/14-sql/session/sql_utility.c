@@ -14,6 +14,7 @@
 #include "sql_catalog_store.h"
 #include "sql_index_ddl.h"
 #include "sql_job.h"
+#include "sql_parts.h"
 #include "sql_path.h"
 #include "sql_portal.h"
 #include "sql_references.h"
@@ -103,7 +104,7 @@ enum status sql_describe_feed(struct sql_session *session, struct sql_prepared *
 /* ---- tables ---------------------------------------------------------------------------------- */
 
 static enum status find_table(struct sql_session *session, struct sql_catalog_pins *pins,
-                              const struct ast_relation *relation, const struct sql_table **out,
+                              const struct ast_relation *relation, const struct sql_object **out,
                               struct sql_error *error) {
     session->context.catalog.pins = pins;
     enum status status = sql_catalog_view_read(&session->context.catalog, relation->schema,
@@ -123,7 +124,7 @@ enum status sql_command_show_tables(struct sql_command *command) {
     for (size_t i = 0; i < names.count; i++) {
         if (names.items[i].what.index_id != 0 || names.items[i].schema[0] == '\0') continue;
         struct sql_catalog_ids id = {&names.items[i].what.table_id, 1};
-        struct sql_catalog_tables found = {0};
+        struct sql_catalog_objects found = {0};
         TRY(sql_catalog_read_some(&unvalidated, id, command->arena, &found, command->error));
         if (found.count == 0 || !sql_is_relation(found.items[0])) continue;
         const char **row = add_row(&rows);
@@ -170,14 +171,15 @@ enum status sql_command_show_columns(struct sql_command *command) {
     struct text_rows rows = rows_of(command);
     const struct ast_relation *relation = command->statement->relation;
     struct sql_catalog_pins pins = {0};
-    const struct sql_table *table;
+    const struct sql_object *found;
     sql_transaction(&session->context);
-    enum status status = find_table(session, &pins, relation, &table, command->error);
+    enum status status = find_table(session, &pins, relation, &found, command->error);
     if (status == STATUS_NOT_FOUND) {
         return sql_error_set_at(command->error, relation->position, SQLSTATE_UNDEFINED_TABLE,
                                 "relation \"%s\" does not exist", relation->name);
     }
     TRY(status);
+    const struct sql_table *table = SQL_PARTS(found);
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_table_column *column = &table->columns[c];
         if (!sql_column_is_visible(column)) continue;
@@ -185,8 +187,8 @@ enum status sql_command_show_columns(struct sql_command *command) {
         row[0] = column->name;
         row[1] = sql_type_format(command->arena, column->type.type, column->type.typmod);
         struct sql_build build = {.arena = command->arena,
-                                  .enums = table->copies.enums,
-                                  .enum_count = table->copies.enum_count};
+                                  .enums = table->object.copies.enums,
+                                  .enum_count = table->object.copies.enum_count};
         if (sql_type_enum(column->type.type))
             row[1] = sql_build_type_name(&build, column->type.type);
         if (column->domain) row[1] = sql_build_type_name(&build, column->domain);
@@ -313,10 +315,10 @@ enum status sql_command_tables(struct sql_command *command) {
     }
     for (size_t i = 0; i < tables->count; i++) {
         struct sql_catalog_pins pins = {0};
-        const struct sql_table *table;
+        const struct sql_object *object;
         if (sql_system_has_table(&session->context, tables->items[i].schema, tables->items[i].name))
             continue;
-        enum status status = find_table(session, &pins, &tables->items[i], &table, command->error);
+        enum status status = find_table(session, &pins, &tables->items[i], &object, command->error);
         sql_catalog_pins_release(&pins);
         if (status != STATUS_NOT_FOUND) TRY(status);
         if (status == STATUS_OK) continue;
@@ -358,11 +360,12 @@ static enum status set_constraints_in(struct sql_command *command, const char *s
     TRY(system_for(context, &(struct system_lookup){.scope = SYSTEM_ALL}, &system, command->error));
     for (size_t i = 0; i < system->constraint_count; i++) {
         const struct system_constraint *constraint = &system->constraints[i];
-        if (strcmp(constraint->name, name) != 0 || strcmp(constraint->table->schema, schema) != 0)
+        if (strcmp(constraint->name, name) != 0 ||
+            strcmp(constraint->table->object.schema, schema) != 0)
             continue;
         *found = true;
         if (constraint->key && constraint->key->deferrable)
-            TRY(sql_references_set_mode(context, constraint->table->id, name, deferred,
+            TRY(sql_references_set_mode(context, constraint->table->object.id, name, deferred,
                                         command->error));
         else if (deferred)
             return sql_error_set(command->error, SQLSTATE_WRONG_OBJECT_TYPE,

@@ -7,6 +7,7 @@
 #include "row_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_globals.h"
+#include "sql_parts.h"
 
 enum { NAMES_SHOWN = 3, CALLS_MAX = 16, MEMORY_BYTES = 256 * 1024 * 1024, ETCD_TABLE_ID = 1 };
 #define READ_LIMIT_NS (10 * NS_PER_S)
@@ -54,13 +55,13 @@ static void add_span(struct range_names *names, uint64_t storage, uint32_t index
 
 static void add_table(struct range_names *names, const struct sql_table *table,
                       const struct sql_globals *globals, struct arena *scratch) {
-    const DatabaseDescriptor *database = sql_database_by_id(globals, table->database_id);
-    const char *name = table->name;
-    if (!database || !sql_has_rows(table)) return;
-    if (table->database_id != 0)
-        name = arena_printf(scratch, "%s.%s.%s", database->name, table->schema, name);
-    else if (strcmp(table->schema, "public") != 0)
-        name = arena_printf(scratch, "%s.%s", table->schema, name);
+    const DatabaseDescriptor *database = sql_database_by_id(globals, table->object.database_id);
+    const char *name = table->object.name;
+    if (!database || !sql_has_rows(&table->object)) return;
+    if (table->object.database_id != 0)
+        name = arena_printf(scratch, "%s.%s.%s", database->name, table->object.schema, name);
+    else if (strcmp(table->object.schema, "public") != 0)
+        name = arena_printf(scratch, "%s.%s", table->object.schema, name);
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         add_span(names, sql_table_storage(table),
@@ -74,14 +75,14 @@ static int by_start(const void *a, const void *b) {
                          rpc_slice((*(Cairn__NamedSpan *const *)b)->start));
 }
 
-static void replace_spans(struct range_names *names, const struct sql_catalog_tables *tables,
+static void replace_spans(struct range_names *names, const struct sql_catalog_objects *tables,
                           const struct sql_globals *globals, struct arena *scratch) {
     arena_reset(&names->arena);
     cairn__named_spans__init(&names->spans);
     add_span(names, SQL_CATALOG_TABLE_ID, 0, "(catalog)");
     add_span(names, ETCD_TABLE_ID, 0, "(etcd)");
     for (size_t i = 0; i < tables->count; i++)
-        add_table(names, tables->items[i], globals, scratch);
+        add_table(names, SQL_PARTS(tables->items[i]), globals, scratch);
     qsort(names->spans.spans, names->spans.n_spans, sizeof(Cairn__NamedSpan *), by_start);
 }
 
@@ -97,7 +98,7 @@ static void read_catalog(void *arg) {
     uint64_t progress = catalog_progress(sql);
     struct request request = request_init(env_deadline_ns(sql->options.env, READ_LIMIT_NS));
     struct sql_catalog_view view = {.txn = txn_begin(sql->options.txns, &request)};
-    struct sql_catalog_tables tables;
+    struct sql_catalog_objects tables;
     struct sql_globals *globals = NULL;
     struct sql_error error = {0};
     struct error refusal;

@@ -18,20 +18,20 @@
 static enum status add_table(struct sql_catalog_view *view, const struct ast_relation *name,
                              struct arena *arena, struct feed_definition *feed,
                              struct sql_error *error) {
-    const struct sql_table *table = NULL;
-    enum status status = sql_catalog_view_read(view, name->schema, name->name, &table, error);
+    const struct sql_object *object = NULL;
+    enum status status = sql_catalog_view_read(view, name->schema, name->name, &object, error);
     if (status == STATUS_NOT_FOUND)
         return sql_error_set_at(error, name->position, SQLSTATE_UNDEFINED_TABLE,
                                 "relation \"%s\" does not exist", name->name);
     TRY(status);
-    if (table->kind != AST_TABLE)
+    if (object->kind != AST_TABLE)
         return sql_error_set_at(error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                 "\"%s\" is not a table", name->name);
     for (size_t i = 0; i < feed->table_count; i++)
-        if (feed->tables[i].id == table->id) return STATUS_OK;
+        if (feed->tables[i].id == object->id) return STATUS_OK;
     feed->tables[feed->table_count++] =
-        (struct feed_table){table->id, sql_quote_qualified(arena, table->schema, table->name),
-                            arena_strdup(arena, table->schema), arena_strdup(arena, table->name)};
+        (struct feed_table){object->id, sql_quote_qualified(arena, object->schema, object->name),
+                            arena_strdup(arena, object->schema), arena_strdup(arena, object->name)};
     return STATUS_OK;
 }
 
@@ -69,8 +69,8 @@ enum status feed_resolve_tables(struct sql_context *context, const struct ast_fe
 }
 
 bool feed_table_is_renamed(const struct feed_table *wanted, const struct sql_table *table) {
-    return wanted->name != NULL &&
-           (strcmp(wanted->schema, table->schema) != 0 || strcmp(wanted->name, table->name) != 0);
+    return wanted->name != NULL && (strcmp(wanted->schema, table->object.schema) != 0 ||
+                                    strcmp(wanted->name, table->object.name) != 0);
 }
 
 /* A feed without a name looks its tables up whenever it resumes. If a name has passed to another
@@ -78,7 +78,7 @@ bool feed_table_is_renamed(const struct feed_table *wanted, const struct sql_tab
 static enum status check_name(const struct feed_table *wanted, const struct sql_table *table,
                               struct txn *txn, struct sql_error *error) {
     if (!feed_table_is_renamed(wanted, table)) return STATUS_OK;
-    struct sql_catalog_view view = {.txn = txn, .database_id = table->database_id};
+    struct sql_catalog_view view = {.txn = txn, .database_id = table->object.database_id};
     struct sql_catalog_name other;
     enum status status = sql_catalog_read_name(&view, wanted->schema, wanted->name, &other, error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -130,7 +130,7 @@ enum status feed_check_access(struct sql_context *context, const struct feed_def
         char schema[SQL_NAME_MAX + 1]; /* a temporary one needs no quotes, and is never renamed */
         (void)snprintf(schema, sizeof schema, "%.*s", (int)strcspn(label, "."), label);
         TRY(sql_access_check_read(context, feed->tables[i].id, label, error));
-        TRY(sql_access_check_session(context, &(struct sql_table){.schema = schema}, error));
+        TRY(sql_access_check_session(context, &(struct sql_object){.schema = schema}, error));
     }
     return STATUS_OK;
 }

@@ -43,7 +43,7 @@ static const char *type_name(const struct sql_table *table, struct sql_typed typ
                              struct arena *arena) {
     bool is_array = sql_type_is_array(type.type);
     struct sql_enum_key key = {.type = is_array ? sql_type_element(type.type) : type.type};
-    const struct sql_enum *found = sql_copies_find_type(&table->copies, key);
+    const struct sql_enum *found = sql_copies_find_type(&table->object.copies, key);
     if (found == NULL) return sql_type_format(arena, type.type, type.typmod);
     return arena_printf(arena, "%s%s", sql_quote_qualified(arena, found->schema, found->name),
                         is_array ? "[]" : "");

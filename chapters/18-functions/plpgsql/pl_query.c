@@ -124,20 +124,21 @@ static enum status renew_label(struct pl_frame *frame, const struct bound_statem
     struct sql_context *context = frame->context;
     struct sql_enum_key key = {.type = sql_type_enum(value->type)};
     for (uint32_t i = 0; bound && i < bound->access_count; i++) {
-        const struct sql_table *table = bound->accesses[i].table;
-        const struct sql_enum *type = sql_copies_find_type(&table->copies, key);
-        if (type && sql_has_rows(table) &&
+        const struct sql_object *object = bound->accesses[i].object;
+        const struct sql_enum *type = sql_copies_find_type(&object->copies, key);
+        if (type && sql_has_rows(object) &&
             sql_enum_renew(&frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
             return STATUS_OK;
     }
     if (!context || !context->catalog.renamed_label || frame->epoch == context->epoch)
         return STATUS_OK;
-    struct sql_table type = {0};
-    enum status status = sql_catalog_read_uncached(context->txn, sql_table_id(key.type),
-                                                   &frame->scratch, &type, frame->error);
+    const struct sql_object *type;
+    enum status status = sql_catalog_read_object(context->txn, sql_table_id(key.type),
+                                                 &frame->scratch, &type, frame->error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     struct sql_datum renewed = *value;
-    if (sql_enum_renew(&frame->scratch, type.type, &renewed, &(struct sql_error){0}) == STATUS_OK)
+    if (sql_enum_renew(&frame->scratch, sql_object_type(type), &renewed, &(struct sql_error){0}) ==
+        STATUS_OK)
         *value = renewed;
     return STATUS_OK;
 }

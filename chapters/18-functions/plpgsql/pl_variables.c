@@ -229,17 +229,18 @@ void pl_compact(struct pl_frame *frame) {
 /* NOT_FOUND leaves the error alone. */
 static enum status find_row_type(struct pl_frame *frame, const char *schema, const char *name,
                                  struct pl_value *out) {
-    const struct sql_table *table;
+    const struct sql_object *object;
     if (!frame->context) return STATUS_NOT_FOUND;
     struct sql_catalog_view *view = &frame->context->catalog;
     struct sql_catalog_pins *pins = view->pins;
     view->pins = &view->used;
-    enum status status = sql_system_find_table(frame->context, schema, name, &table, frame->error);
+    enum status status = sql_system_find_table(frame->context, schema, name, &object, frame->error);
     view->pins = pins;
     TRY(status);
-    if (!sql_is_relation(table)) return STATUS_NOT_FOUND;
+    if (!sql_is_relation(object)) return STATUS_NOT_FOUND;
     *out = (struct pl_value){.is_record = true, .is_typed = true};
-    out->shape = copy_shape(&frame->values, pl_shape_of_table(&frame->scratch, table));
+    out->shape =
+        copy_shape(&frame->values, pl_shape_of_table(&frame->scratch, sql_object_table(object)));
     return STATUS_OK;
 }
 

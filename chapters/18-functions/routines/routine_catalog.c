@@ -42,12 +42,12 @@ static const char *visible_name(struct sql_system *system, const char *schema, c
 
 /* A copy whose default arguments and RETURN body have no marks. */
 static const RoutineDescriptor *shown_routine(struct sql_system *system,
-                                              const struct sql_table *descriptor) {
-    struct sql_table *copy = sql_table_copy(&system->arena, descriptor);
-    struct sql_texts texts = sql_table_texts(&system->arena, copy);
+                                              const struct sql_stored_function *descriptor) {
+    struct sql_object *copy = sql_object_copy(&system->arena, &descriptor->object);
+    struct sql_texts texts = sql_object_texts(&system->arena, copy);
     for (size_t i = 0; i < texts.count; i++)
-        *texts.items[i].text = system_shown_text(system, descriptor, *texts.items[i].text);
-    return copy->function;
+        *texts.items[i].text = system_shown_text(system, &descriptor->object, *texts.items[i].text);
+    return sql_object_routine(copy);
 }
 
 enum parameter_list { WITH_DEFAULTS, WITHOUT_DEFAULTS, TABLE_COLUMNS };
@@ -134,7 +134,8 @@ static const char *definition_of(struct sql_system *system, const RoutineDescrip
 
 static const char *call_of(struct sql_system *system, const struct sql_table *table,
                            const TriggerDescriptor *trigger) {
-    const RoutineDescriptor *routine = sql_table_routine(table, trigger->function_id);
+    const RoutineDescriptor *routine =
+        sql_object_find_routine(&table->object, trigger->function_id);
     struct buf out = BUF_INIT;
     buf_printf(&out, "EXECUTE FUNCTION %s(",
                routine ? visible_name(system, routine->schema, routine->name)
@@ -154,7 +155,7 @@ static const char *condition_of(struct sql_system *system, const struct sql_tabl
     if (trigger->condition[0] == '\0') return NULL;
     TriggerDescriptor shown = *trigger;
     shown.condition =
-        arena_strdup(&system->arena, system_shown_text(system, table, trigger->condition));
+        arena_strdup(&system->arena, system_shown_text(system, &table->object, trigger->condition));
     return trigger_condition_text(table, &shown, &system->arena, &condition, &ignored) == STATUS_OK
                ? condition
                : trigger->condition;
@@ -163,7 +164,7 @@ static const char *condition_of(struct sql_system *system, const struct sql_tabl
 static const char *trigger_definition(struct sql_system *system, const struct sql_table *table,
                                       const TriggerDescriptor *trigger, bool pretty) {
     const char *separator = "", *condition = condition_of(system, table, trigger);
-    bool visible = pretty && system_is_visible(system, table->schema, table->name);
+    bool visible = pretty && system_is_visible(system, table->object.schema, table->object.name);
     struct buf out = BUF_INIT;
     buf_printf(&out, "CREATE TRIGGER %s %s ", sql_quote_name(&system->arena, trigger->name),
                trigger->before ? "BEFORE" : "AFTER");
@@ -178,7 +179,8 @@ static const char *trigger_definition(struct sql_system *system, const struct sq
     }
     if (trigger->events & SQL_ON_TRUNCATE) buf_printf(&out, "%sTRUNCATE", separator);
     buf_printf(&out, " ON %s FOR EACH %s ",
-               sql_quote_qualified(&system->arena, visible ? NULL : table->schema, table->name),
+               sql_quote_qualified(&system->arena, visible ? NULL : table->object.schema,
+                                   table->object.name),
                trigger_level_name(trigger));
     if (condition) buf_printf(&out, "WHEN (%s) ", condition);
     buf_append_string(&out, call_of(system, table, trigger));
@@ -196,7 +198,7 @@ static void put_element(struct buf *array, const char *element) {
     buf_append_string(array, "\"}");
 }
 
-static void add_function(struct system_rows *rows, const struct sql_table *descriptor) {
+static void add_function(struct system_rows *rows, const struct sql_stored_function *descriptor) {
     static const char *const volatilities[] = {"i", "s", "v"};
     struct sql_system *system = rows->system;
     const RoutineDescriptor *routine = shown_routine(system, descriptor);
@@ -222,8 +224,9 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
         put_element(&settings, routine->settings[i]);
     const char *name_list = take_text(system, &names), *setting_list = take_text(system, &settings);
     const char *type_list = take_text(system, &types), *default_list = take_text(system, &values);
-    ROW(rows, number(sql_table_oid(descriptor->id)), text(routine->name),
-        number(system_schema_oid(system, routine->schema)), number(sql_acl_owner(&descriptor->acl)),
+    ROW(rows, number(sql_table_oid(descriptor->object.id)), text(routine->name),
+        number(system_schema_oid(system, routine->schema)),
+        number(sql_acl_owner(&descriptor->object.acl)),
         number(routine->aggregate ? OID_INTERNAL
                : routine->plpgsql ? OID_PLPGSQL
                                   : OID_SQL),
@@ -238,10 +241,10 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
         text(defaults > 0 ? default_list : NULL), text(routine->body),
         text(routine->bound_body ? return_clause(system, routine) : NULL),
         text(routine->n_settings > 0 ? setting_list : NULL),
-        system_acl_text(system->context, &descriptor->acl, &system->arena));
+        system_acl_text(system->context, &descriptor->object.acl, &system->arena));
 }
 
-static void add_aggregate(struct system_rows *rows, const struct sql_table *descriptor) {
+static void add_aggregate(struct system_rows *rows, const struct sql_stored_function *descriptor) {
     const AggregateDescriptor *aggregate = descriptor->function->aggregate;
     uint32_t oids[2] = {0};
     if (!aggregate) return;
@@ -250,7 +253,7 @@ static void add_aggregate(struct system_rows *rows, const struct sql_table *desc
         oids[i] = function->id != 0 ? sql_table_oid(function->id)
                                     : system_function_oid(function->builtin);
     }
-    ROW(rows, number(sql_table_oid(descriptor->id)), number(oids[0]), number(oids[1]),
+    ROW(rows, number(sql_table_oid(descriptor->object.id)), number(oids[0]), number(oids[1]),
         number(aggregate->state_oid), text(aggregate->has_initial ? aggregate->initial : NULL));
 }
 
@@ -263,7 +266,7 @@ static struct standard_type standard_type_of(struct sql_system *system, uint32_t
     enum sql_type type;
     const char *name = type_name(system, oid);
     if (!sql_type_by_oid(oid, &type)) return (struct standard_type){name, "pg_catalog", name};
-    const struct sql_table *own = sql_type_enum(type) ? system_find_type(system, oid) : NULL;
+    const struct sql_object *own = sql_type_enum(type) ? system_find_type(system, oid) : NULL;
     bool array = sql_type_is_array(type);
     if (!own)
         return (struct standard_type){array ? "ARRAY" : name, "pg_catalog",
@@ -272,14 +275,15 @@ static struct standard_type standard_type_of(struct sql_system *system, uint32_t
                                   arena_printf(&system->arena, array ? "_%s" : "%s", own->name)};
 }
 
-static const char *specific_name(struct sql_system *system, const struct sql_table *descriptor) {
+static const char *specific_name(struct sql_system *system,
+                                 const struct sql_stored_function *descriptor) {
     return arena_printf(&system->arena, "%s_%u", descriptor->function->name,
-                        sql_table_oid(descriptor->id));
+                        sql_table_oid(descriptor->object.id));
 }
 
 /* information_schema shows a function to the roles that own it or may call it, and its source text
  * only to the former. Likewise for a table's triggers, for which SELECT is not enough. */
-static bool is_shown(struct system_rows *rows, const struct sql_table *descriptor, bool *owned) {
+static bool is_shown(struct system_rows *rows, const struct sql_object *descriptor, bool *owned) {
     struct sql_context *context = rows->system->context;
     if (rows->status == STATUS_OK) rows->status = system_read_globals(context, rows->error);
     if (rows->status != STATUS_OK) return false;
@@ -289,14 +293,15 @@ static bool is_shown(struct system_rows *rows, const struct sql_table *descripto
     return *owned || (held & ~(uint32_t)SQL_PRIVILEGE_SELECT) != 0;
 }
 
-static void add_standard_function(struct system_rows *rows, const struct sql_table *descriptor) {
+static void add_standard_function(struct system_rows *rows,
+                                  const struct sql_stored_function *descriptor) {
     const RoutineDescriptor *routine = shown_routine(rows->system, descriptor);
     const char *database = rows->system->context->database;
     bool owned;
-    if (!is_shown(rows, descriptor, &owned)) return;
+    if (!is_shown(rows, &descriptor->object, &owned)) return;
     struct standard_type type = standard_type_of(rows->system, sql_result_oid(routine));
     const struct system_relation *row = result_relation(rows->system, routine);
-    if (row) type = (struct standard_type){"USER-DEFINED", row->table->schema, row->name};
+    if (row) type = (struct standard_type){"USER-DEFINED", row->table->object.schema, row->name};
     if (routine->procedure) type = (struct standard_type){0};
     ROW(rows, text(database), text(routine->schema), text(specific_name(rows->system, descriptor)),
         text(database), text(routine->schema), text(routine->name),
@@ -311,11 +316,11 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
         text(routine->security_definer ? "DEFINER" : "INVOKER"));
 }
 
-static void add_parameters(struct system_rows *rows, const struct sql_table *descriptor) {
+static void add_parameters(struct system_rows *rows, const struct sql_stored_function *descriptor) {
     const RoutineDescriptor *routine = shown_routine(rows->system, descriptor);
     const char *database = rows->system->context->database;
     bool owned;
-    if (!is_shown(rows, descriptor, &owned)) return;
+    if (!is_shown(rows, &descriptor->object, &owned)) return;
     const RoutineArgument *arg;
     for (size_t i = 0; (arg = sql_routine_parameter(routine, i)); i++) {
         struct standard_type type = standard_type_of(rows->system, sql_argument_oid(arg));
@@ -329,7 +334,7 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
 }
 
 static uint32_t trigger_oid(const struct sql_table *table, uint32_t place) {
-    return sql_table_oid(table->id) + 1 + place;
+    return sql_table_oid(table->object.id) + 1 + place;
 }
 
 static void add_trigger(struct system_rows *rows, const struct sql_table *table, uint32_t place) {
@@ -340,7 +345,7 @@ static void add_trigger(struct system_rows *rows, const struct sql_table *table,
     for (size_t i = 0; i < trigger->n_args; i++)
         buf_append(&args, trigger->args[i], strlen(trigger->args[i]) + 1);
     const char *column_list = take_text(rows->system, &columns);
-    ROW(rows, number(trigger_oid(table, place)), number(sql_table_oid(table->id)),
+    ROW(rows, number(trigger_oid(table, place)), number(sql_table_oid(table->object.id)),
         text(trigger->name),
         number(trigger->function_id != 0 ? sql_table_oid(trigger->function_id)
                                          : system_function_oid(TRIGGER_SEARCH_FUNCTION)),
@@ -357,8 +362,8 @@ static void add_standard_trigger(struct system_rows *rows, const struct sql_tabl
     const TriggerDescriptor *trigger = table->triggers[place];
     const char *database = rows->system->context->database;
     bool owned;
-    if (!is_shown(rows, table, &owned) ||
-        sql_path_is_of_other_session(rows->system->context, table->schema))
+    if (!is_shown(rows, &table->object, &owned) ||
+        sql_path_is_of_other_session(rows->system->context, table->object.schema))
         return;
     for (size_t e = 0; e < ARRAY_LEN(events); e++) {
         int64_t order = 1;
@@ -367,9 +372,9 @@ static void add_standard_trigger(struct system_rows *rows, const struct sql_tabl
             order += table->triggers[i]->before == trigger->before &&
                      table->triggers[i]->per_statement == trigger->per_statement &&
                      (table->triggers[i]->events & events[e]);
-        ROW(rows, text(database), text(table->schema), text(trigger->name),
-            text(trigger_event_name(events[e])), text(database), text(table->schema),
-            text(table->name), number(order),
+        ROW(rows, text(database), text(table->object.schema), text(trigger->name),
+            text(trigger_event_name(events[e])), text(database), text(table->object.schema),
+            text(table->object.name), number(order),
             text(owned ? condition_of(rows->system, table, trigger) : NULL),
             text(call_of(rows->system, table, trigger)), text(trigger_level_name(trigger)),
             text(trigger->before ? "BEFORE" : "AFTER"));
@@ -387,7 +392,7 @@ static void add_trigger_comment(struct system_rows *rows, const struct sql_table
 void routine_list_rows(struct system_rows *rows) {
     static const struct {
         const char *name;
-        void (*function)(struct system_rows *rows, const struct sql_table *descriptor);
+        void (*function)(struct system_rows *rows, const struct sql_stored_function *descriptor);
         void (*trigger)(struct system_rows *rows, const struct sql_table *table, uint32_t place);
     } tables[] = {
         {"pg_proc", add_function, NULL},          {"routines", add_standard_function, NULL},
@@ -396,7 +401,7 @@ void routine_list_rows(struct system_rows *rows) {
         {"pg_aggregate", add_aggregate, NULL}};
     const struct sql_system *system = rows->system;
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
-        if (strcmp(rows->table->name, tables[t].name) != 0) continue;
+        if (strcmp(rows->table->object.name, tables[t].name) != 0) continue;
         for (size_t i = 0; tables[t].function && i < system->function_count; i++)
             tables[t].function(rows, system->functions[i]);
         for (size_t i = 0; tables[t].trigger && i < system->relation_count; i++) {
@@ -416,7 +421,7 @@ static enum status find_oid(struct sql_context *context, struct slice written, s
     struct sql_error ignored = {0};
     struct ast_signature signature;
     struct sql_catalog_pins *pins = context->catalog.pins;
-    const struct sql_table *descriptor;
+    const struct sql_stored_function *descriptor;
     uint32_t built_in;
     if (routine_parse_signature(arena, written, AST_ANY_ROUTINE, &signature, &ignored) != STATUS_OK)
         return STATUS_NOT_FOUND;
@@ -427,7 +432,7 @@ static enum status find_oid(struct sql_context *context, struct slice written, s
     if (!pins) context->catalog.pins = &context->catalog.used;
     enum status status = routine_find_written(context, arena, &signature, &descriptor, error);
     context->catalog.pins = pins;
-    if (status == STATUS_OK) out->integer = sql_table_oid(descriptor->id);
+    if (status == STATUS_OK) out->integer = sql_table_oid(descriptor->object.id);
     return status;
 }
 
@@ -449,10 +454,11 @@ static const char *signature_of(struct sql_system *system, const RoutineDescript
 }
 
 static const char *about_function(struct sql_system *system, enum sql_question question,
-                                  const struct sql_table *descriptor, bool with_types) {
+                                  const struct sql_stored_function *descriptor, bool with_types) {
     if (question == SQL_ASK_NAME && with_types) return signature_of(system, descriptor->function);
     if (question == SQL_ASK_NAME)
-        return visible_name(system, descriptor->schema, sql_object_name(descriptor));
+        return visible_name(system, descriptor->object.schema,
+                            sql_object_name(&descriptor->object));
     const RoutineDescriptor *routine = shown_routine(system, descriptor);
     switch (question) {
     case SQL_ASK_RESULT:
@@ -471,7 +477,7 @@ static const char *about_function(struct sql_system *system, enum sql_question q
 static const char *about(struct sql_system *system, enum sql_question question, uint32_t oid,
                          bool option) {
     for (size_t i = 0; question != SQL_ASK_TRIGGER && i < system->function_count; i++)
-        if (sql_table_oid(system->functions[i]->id) == oid)
+        if (sql_table_oid(system->functions[i]->object.id) == oid)
             return about_function(system, question, system->functions[i], option);
     const struct system_relation *relation = system_find_relation(system, oid & ~UINT32_C(255));
     if (question != SQL_ASK_TRIGGER || !relation) return NULL;

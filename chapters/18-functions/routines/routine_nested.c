@@ -74,7 +74,7 @@ static bool writes(const struct sql_prepared *prepared) {
 
 static bool writes_only_temporary(const struct sql_prepared *prepared) {
     return writes(prepared) && prepared->bound->write_count == 0 &&
-           sql_path_temporary_node(prepared->plan->write.table->schema) != 0;
+           sql_path_temporary_node(prepared->plan->write.table->object.schema) != 0;
 }
 
 static enum status authorize(const struct routine_nested *nested, struct sql_error *error) {
@@ -104,11 +104,11 @@ static enum status check_not_loading(const struct sql_context *context,
         if (!at->load || at->load->state != SQL_LOAD_IN_PORTIONS) continue;
         const struct sql_table *table = at->load->writer->table;
         for (uint32_t i = 0; i < bound->access_count; i++) {
-            if (sql_table_storage(bound->accesses[i].table) != sql_table_storage(table)) continue;
+            if (sql_object_storage(bound->accesses[i].object) != sql_table_storage(table)) continue;
             return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                  "using table \"%s\" in a function during its bulk load is not "
                                  "supported",
-                                 table->name);
+                                 table->object.name);
         }
     }
     return STATUS_OK;

@@ -34,9 +34,9 @@ static enum status describe_call(struct sql_session *session, struct sql_prepare
 
 const RoutineDescriptor *routine_called_by(const struct sql_prepared *call) {
     const struct bound_access *access = call->bound->accesses;
-    while (!access->table->function || !access->table->function->procedure)
+    while (!sql_object_routine(access->object) || !sql_object_routine(access->object)->procedure)
         access++;
-    return access->table->function;
+    return sql_object_routine(access->object);
 }
 
 static enum status run_call(struct sql_command *command) {

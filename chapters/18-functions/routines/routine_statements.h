@@ -99,7 +99,7 @@ static inline char *routine_text(struct ddl *ddl, const char *text) {
     return arena_strdup(ddl->arena, text ? text : "");
 }
 /* Fails with 42501 unless the session has the rights of the object's owner. */
-enum status routine_require_owner(struct ddl *ddl, const struct sql_table *object) MUST_CHECK;
+enum status routine_require_owner(struct ddl *ddl, const struct sql_object *object) MUST_CHECK;
 
 /* routine_signature.c: sets and checks the parameters and the result that CREATE declares. */
 enum status routine_bind_signature(struct ddl *ddl, const struct ast_function *tree,
@@ -112,11 +112,12 @@ enum status routine_check_replacement(struct ddl *ddl, const RoutineDescriptor *
  * is not of the signature's class, and 42883 if there is none. With `may_lack`, a missing routine
  * returns NOT_FOUND and sets no error. */
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
-                         const struct sql_table **out) MUST_CHECK;
+                         const struct sql_stored_function **out) MUST_CHECK;
 /* As routine_find with `may_lack`, for 'f'::regproc and 'f(integer)'::regprocedure. */
 enum status routine_find_written(struct sql_context *context, struct arena *arena,
                                  const struct ast_signature *signature,
-                                 const struct sql_table **out, struct sql_error *error) MUST_CHECK;
+                                 const struct sql_stored_function **out,
+                                 struct sql_error *error) MUST_CHECK;
 
 /* aggregate_ddl.c: fills in all of a new aggregate but its name and ID. */
 enum status aggregate_define(struct ddl *ddl, const struct ast_function *tree,

@@ -91,9 +91,9 @@ static void set_variables(struct pl_value *slots, const struct sql_table *table,
     slots[PL_TG_WHEN] = text_of(SQL_TEXT, trigger->before ? "BEFORE" : "AFTER");
     slots[PL_TG_LEVEL] = text_of(SQL_TEXT, trigger_level_name(trigger));
     slots[PL_TG_OP] = text_of(SQL_TEXT, "INSERT");
-    slots[PL_TG_RELID] = pl_typed_value(sql_datum_int(SQL_OID, sql_table_oid(table->id)));
-    slots[PL_TG_RELNAME] = slots[PL_TG_TABLE_NAME] = text_of(SQL_NAME, table->name);
-    slots[PL_TG_TABLE_SCHEMA] = text_of(SQL_NAME, table->schema);
+    slots[PL_TG_RELID] = pl_typed_value(sql_datum_int(SQL_OID, sql_table_oid(table->object.id)));
+    slots[PL_TG_RELNAME] = slots[PL_TG_TABLE_NAME] = text_of(SQL_NAME, table->object.name);
+    slots[PL_TG_TABLE_SCHEMA] = text_of(SQL_NAME, table->object.schema);
     slots[PL_TG_NARGS] = pl_typed_value(sql_datum_int(SQL_INT4, (int64_t)trigger->n_args));
     slots[PL_TG_ARGV] = pl_typed_value(args);
 }
@@ -271,7 +271,8 @@ static enum status arm_triggers(struct firing *firing, struct sql_error *error) 
         if (!trigger->per_statement)
             *(trigger->before ? &firing->before_events : &firing->after_events) |= events;
         if (trigger->function_id != 0)
-            TRY(routine_acquire(context, sql_table_routine(table, trigger->function_id),
+            TRY(routine_acquire(context,
+                                sql_object_find_routine(&table->object, trigger->function_id),
                                 &armed->function, error));
         struct sql_datum args;
         TRY(arm_arguments(firing, armed, &args, error));
@@ -422,12 +423,12 @@ static enum status begin_event(struct sql_trigger_write *dml, enum sql_row_event
     if (!log || !has_statement_trigger(table, kind)) return STATUS_OK;
     TRY(arm(dml, &firing, error));
     struct statement_event *event = log->events;
-    while (event && (event->table_id != table->id || event->kind != kind))
+    while (event && (event->table_id != table->object.id || event->kind != kind))
         event = event->next;
     bool is_first = !event;
     if (is_first) {
         event = ARENA_NEW(&log->arena, struct statement_event);
-        *event = (struct statement_event){table->id, kind, NULL, log->events};
+        *event = (struct statement_event){table->object.id, kind, NULL, log->events};
         log->events = event;
     }
     event->last = firing;
@@ -471,9 +472,9 @@ static void end(struct sql_trigger_write *dml) {
     if (!firing) return;
     firing->plan = NULL;
     if (firing->queued > 0 || firing->statement_count > 0)
-        sql_references_add_work(
-            dml->context,
-            (struct sql_queued_work){fire_queued, free_firing, firing, firing->table->schema});
+        sql_references_add_work(dml->context,
+                                (struct sql_queued_work){fire_queued, free_firing, firing,
+                                                         firing->table->object.schema});
     else
         free_firing(firing);
 }

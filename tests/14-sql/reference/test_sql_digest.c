@@ -160,7 +160,7 @@ static struct sql_plan *some_join(struct exec_fixture *f) {
                                                       {.id = 2, .type = {SQL_INT4, -1}}};
     static const uint32_t key[] = {0}, output[] = {1};
     static const struct sql_table table = {
-        .id = 101, .columns = columns, .column_count = 2, .key = key, .key_count = 1};
+        .object.id = 101, .columns = columns, .column_count = 2, .key = key, .key_count = 1};
     enum sql_type types[] = {SQL_INT4, SQL_INT4};
     struct sql_plan *scan = hand_plan_new(f, SQL_PLAN_SCAN, NULL, types, 1);
     scan->scan = (struct sql_plan_scan){.table = &table, .columns = output};

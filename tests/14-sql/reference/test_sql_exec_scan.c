@@ -78,8 +78,8 @@ static const uint32_t table_key = 0;
 static const struct sql_index_column index_column = {.column = 0, .type = {SQL_INT8, -1}};
 static const struct sql_index primary_key = {
     .id = SQL_PRIMARY_INDEX_ID, .columns = &index_column, .column_count = 1, .unique = true};
-static const struct sql_table table = {.id = 5,
-                                       .name = "t",
+static const struct sql_table table = {.object.id = 5,
+                                       .object.name = "t",
                                        .columns = table_columns,
                                        .column_count = 3,
                                        .key = &table_key,

@@ -104,7 +104,7 @@ static void publish_rows(struct sql_server *server, struct sql_table table, doub
     struct request request = request_init(REQUEST_NO_DEADLINE);
     struct txn *txn = txn_begin(server->options.txns, &request);
     table.rows = rows;
-    assert_status(STATUS_OK, sql_catalog_write_statistics(txn, table.id, &table, &error));
+    assert_status(STATUS_OK, sql_catalog_write_statistics(txn, table.object.id, &table, &error));
     assert_status(STATUS_OK, sql_catalog_refresh(server->catalog, txn, &error));
     assert_status(STATUS_OK, txn_commit(txn, NULL));
     txn_free(txn);

@@ -57,7 +57,7 @@ SQL_TEST("1", 0, a_check_counts_the_labels_that_their_enum_lacks) {
     assert_status(STATUS_OK, sql_catalog_read_uncached(txn, id, &arena, &after, &error));
     for (int is_damaged = 0; is_damaged < 2; is_damaged++) {
         struct sql_check_page page = {.index_id = SQL_PRIMARY_INDEX_ID, .limit = 10};
-        if (is_damaged) after.copies = before.copies;
+        if (is_damaged) after.object.copies = before.object.copies;
         assert_status(STATUS_OK, sql_check_page(txn, &after, &page, &arena, &error));
         assert_int_equal(2, page.scanned);
         assert_int_equal(is_damaged ? 2 : 0, page.mismatches);

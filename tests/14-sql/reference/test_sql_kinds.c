@@ -8,20 +8,21 @@
 #include "sql_session_internal.h"
 
 /* Reads the object that was created as the `number`th, from 1. */
-static struct sql_table read_object(struct client *client, uint64_t number, struct arena *arena) {
+static const struct sql_object *read_object(struct client *client, uint64_t number,
+                                            struct arena *arena) {
     struct request request = request_init(REQUEST_NO_DEADLINE);
     struct txn *txn = txn_begin(client->session->context.server->options.txns, &request);
-    struct sql_table object;
+    const struct sql_object *object;
     struct sql_error error;
-    assert_status(STATUS_OK, sql_catalog_read_uncached(txn, SQL_RESERVED_ID_MAX + number, arena,
-                                                       &object, &error));
+    assert_status(STATUS_OK, sql_catalog_read_object(txn, SQL_RESERVED_ID_MAX + number, arena,
+                                                     &object, &error));
     txn_free(txn);
     return object;
 }
 
-static const TableDescriptor *stored_form(const struct sql_table *object, struct arena *arena) {
+static const TableDescriptor *stored_form(const struct sql_object *object, struct arena *arena) {
     struct buf bytes = BUF_INIT;
-    sql_table_encode(object, &bytes);
+    sql_object_encode(object, &bytes);
     const void *wire = rpc_unpack(&table_descriptor__descriptor, buf_slice(&bytes), arena);
     buf_deinit(&bytes);
     return wire;
@@ -32,13 +33,11 @@ SQL_TEST("1", 0, a_schema_type_or_domain_has_a_key_only_when_stored) {
     struct arena arena = {0};
     run(client, "CREATE SCHEMA s; CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS int");
     for (uint64_t number = 1; number <= 3; number++) {
-        struct sql_table object = read_object(client, number, &arena);
-        assert_int_equal(object.kind == AST_DOMAIN, object.column_count);
-        assert_int_equal(0, object.key_count);
-        assert_int_equal(0, object.index_count);
-        const TableDescriptor *wire = stored_form(&object, &arena);
+        const struct sql_object *object = read_object(client, number, &arena);
+        assert_null(sql_object_relation(object));
+        const TableDescriptor *wire = stored_form(object, &arena);
         assert_int_equal(1, wire->n_key);
-        assert_int_equal(object.column_count, wire->key[0]);
+        assert_int_equal(object->kind == AST_DOMAIN, wire->key[0]);
         assert_int_equal(1, wire->columns[wire->key[0]]->id);
         assert_true(wire->columns[wire->key[0]]->hidden);
     }
@@ -48,11 +47,11 @@ SQL_TEST("1", 0, a_schema_type_or_domain_has_a_key_only_when_stored) {
 SQL_TEST("1", 0, a_definition_is_among_the_copies_only_when_stored) {
     struct arena arena = {0};
     run(client, "CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS e");
-    struct sql_table domain = read_object(client, 2, &arena);
-    assert_string_equal("d", domain.type->name);
-    assert_int_equal(1, domain.copies.enum_count);
-    assert_string_equal("e", domain.copies.enums[0].name);
-    const TableDescriptor *wire = stored_form(&domain, &arena);
+    const struct sql_domain *domain = sql_object_domain(read_object(client, 2, &arena));
+    assert_string_equal("d", domain->type->name);
+    assert_int_equal(1, domain->object.copies.enum_count);
+    assert_string_equal("e", domain->object.copies.enums[0].name);
+    const TableDescriptor *wire = stored_form(&domain->object, &arena);
     assert_int_equal(2, wire->n_enums);
     assert_string_equal("d", wire->enums[0]->name);
     assert_int_equal(0, wire->enums[0]->domain.len);

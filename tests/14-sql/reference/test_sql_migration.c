@@ -68,7 +68,9 @@ static void damage_index(struct client *client) {
     size_t count;
     query_succeeds(client, "BEGIN; SELECT 1 FROM t WHERE id = 1");
     context->catalog.pins = &pins;
-    assert_ok(sql_catalog_view_read(&context->catalog, NULL, "t", &table, &error), NULL);
+    const struct sql_object *found;
+    assert_ok(sql_catalog_view_read(&context->catalog, NULL, "t", &found, &error), NULL);
+    table = sql_object_table(found);
     context->catalog.pins = NULL;
     row_key_prefix(&start, sql_table_storage(table), table->indexes[1].id);
     row_key_prefix(&end, sql_table_storage(table), table->indexes[1].id + 1);

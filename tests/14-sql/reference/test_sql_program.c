@@ -102,7 +102,8 @@ static const struct sql_plan *send(struct attack *a, struct sql_expr *expr) {
         a->columns[i + 1] = (struct sql_table_column){.id = i + 2, .type = {types[i], -1}};
     }
     make_rows(a, types, expr->arg_count);
-    struct sql_table table = {.id = 101, .columns = a->columns, .key = numbers, .key_count = 1};
+    struct sql_table table = {
+        .object.id = 101, .columns = a->columns, .key = numbers, .key_count = 1};
     struct sql_plan *scan = hand_plan_new(&a->f, SQL_PLAN_SCAN, NULL, types, expr->arg_count);
     scan->scan = (struct sql_plan_scan){.table = &table, .columns = numbers + 1};
     struct sql_plan *plan = hand_plan_new(&a->f, SQL_PLAN_PROJECT, scan, &expr->type, 1);

@@ -38,7 +38,9 @@ static void announce_index(struct client *client, bool unique) {
     query_succeeds(client, "BEGIN; SELECT 1");
     arena_init(&arena, 0);
     catalog->pins = &pins;
-    assert_ok(sql_catalog_view_read(catalog, NULL, "t", &table, &error), NULL);
+    const struct sql_object *found;
+    assert_ok(sql_catalog_view_read(catalog, NULL, "t", &found, &error), NULL);
+    table = sql_object_table(found);
     struct sql_index index = table->indexes[1];
     index.name = "built";
     index.unique = unique;
@@ -64,7 +66,9 @@ static void take_snapshot(struct client *client, struct snapshot *snapshot) {
     arena_init(&snapshot->arena, 0);
     query_succeeds(client, "BEGIN; SELECT 1");
     context->catalog.pins = &snapshot->pins;
-    assert_ok(sql_catalog_view_read(&context->catalog, NULL, "t", &walk.table, &error), NULL);
+    const struct sql_object *found;
+    assert_ok(sql_catalog_view_read(&context->catalog, NULL, "t", &found, &error), NULL);
+    walk.table = sql_object_table(found);
     context->catalog.pins = NULL;
     sql_entry_sort_init(&sort, context, walk.table, &context->memory);
     assert_ok(sql_walk_rows(&walk, context->txn, 0, 0, &context->memory, add_rows, &sort, &error),
