@@ -392,7 +392,7 @@ TEST("1.2", 4, searches_take_a_logarithmic_number_of_steps) {
  * machine with one core. It must not call a function that the learner writes: a printf there would
  * deadlock with the one that it has interrupted. So it only scans level 0. While a node is counted
  * but not on that level, it also has a thread search the table, and waits for a limited time. */
-enum { READS = 5000, SEARCHES_MAX = 100, TIMEOUTS_MAX = 8, SEARCH_WAIT_MS = 100 };
+enum { READS = 20000, SEARCHES_MAX = 100, TIMEOUTS_MAX = 8, SEARCH_WAIT_MS = 100 };
 static struct memtable *_Atomic interrupted_table;
 static volatile sig_atomic_t reads, keys_missed, searches_asked, timeouts, is_inserting;
 static _Atomic int searches_done, searches_failed;
