@@ -470,7 +470,7 @@ def a_restart_of_one_and_of_all_keeps_the_data():
 
 @test
 def a_follower_that_is_far_behind_catches_up_by_a_snapshot():
-    rows, bytes_each = 900, 100_000
+    rows, bytes_each = 0, 100_000
     with Cluster() as cluster:
         leader = cluster.leader()
         behind = next(node for node in cluster.nodes if node is not leader)
@@ -482,10 +482,12 @@ def a_follower_that_is_far_behind_catches_up_by_a_snapshot():
             behind.kill()
             connection.prepare("add", "INSERT INTO t VALUES ($1, $2)")
             body = "x" * bytes_each
-            for k in range(rows):
-                connection.execute("add", k, body)
+            # The log is cut only after a flush, and not after one at which a new leader still counts on the dead node.
+            while rows < 900 or os.path.exists(first):
+                assert rows < 4000, "the leader has not cut its log after 400 MB"
+                connection.execute("add", rows, body)
+                rows += 1
         say(f"wrote {rows * bytes_each / 1e6:.0f} MB while node {behind.number} was down")
-        processes.until("the leader has cut its log", lambda: not os.path.exists(first), 60 * SLOW)
         behind.start().await_serving()
         cluster.await_converged(60 * SLOW)
         within(behind.log_text(), "snapshot")
