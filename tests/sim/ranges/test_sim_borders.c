@@ -214,6 +214,23 @@ TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_it_does_not_write) {
     close_scene(&scene);
 }
 
+/* A foreign key to a unique index locks the parent's row, but its commit validates only the index
+ * entry. That entry and the child are in the right range, so the left one takes no part. */
+TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_takes_no_part_in_it) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "UPDATE t SET v = id");
+    expect(&scene.writer, 3, "", "CREATE UNIQUE INDEX ON t (v)");
+    expect(&scene.writer, 3, "", "CREATE TABLE child (v INT REFERENCES t (v))");
+    expect(&scene.writer, 3, "", "BEGIN ISOLATION LEVEL READ COMMITTED");
+    expect(&scene.writer, 3, "", "INSERT INTO child VALUES (1)");
+    assert_int_equal(1, store_status(range_at(&scene, 1, LEFT)->store).locks);
+    expect(&scene.writer, 3, "", "COMMIT");
+    sim_run(scene.cluster.sim, 100 * NS_PER_MS);
+    assert_int_equal(0, store_status(range_at(&scene, 1, LEFT)->store).locks);
+    close_scene(&scene);
+}
+
 /* ---- merges --------------------------------------------------------------------------------- */
 
 static void on_merged(void *scene, enum status status, const struct error *error) {
