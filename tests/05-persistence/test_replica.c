@@ -391,24 +391,34 @@ TEST("3", 0, a_node_that_is_about_to_stop_lets_another_one_lead_first) {
     replica_cluster_stop(&cluster);
 }
 
-static bool only_the_second_answers(void *arg) {
+static bool only_the_second_answers(const struct cluster_node *leader) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
-    struct cluster_node *leader = arg;
-    replica_progress(leader->replica, peers, RAFT_MAX_VOTERS);
-    return !peers[0].active && peers[1].active;
+    return replica_progress(leader->replica, peers, RAFT_MAX_VOTERS) > 0 && !peers[0].active &&
+           peers[1].active;
+}
+
+static bool has_noticed_or_is_deposed(void *arg) {
+    const struct cluster_node *leader = arg;
+    return only_the_second_answers(leader) ||
+           replica_raft_status(leader->replica).role != RAFT_LEADER;
 }
 
 TEST("3", 0, a_leadership_is_not_handed_to_a_node_that_is_gone) {
     struct replica_cluster cluster = {0};
-    replica_cluster_start(&cluster, 3);
-    put(&cluster, "k", "v");
-    replica_cluster_converge(&cluster);
-    struct cluster_node *old = replica_cluster_leader(&cluster);
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
-    replica_progress(old->replica, peers, RAFT_MAX_VOTERS);
-    cluster_node_down(&cluster, peers[0].node);
-    replica_cluster_until(&cluster, only_the_second_answers, old,
-                          "the leader to notice that a node is down");
+    struct cluster_node *old;
+    replica_cluster_start(&cluster, 3);
+    for (;;) { /* on a busy machine the leader may lose its other follower too, and step down */
+        put(&cluster, "k", "v");
+        replica_cluster_converge(&cluster);
+        old = replica_cluster_leader(&cluster);
+        if (replica_progress(old->replica, peers, RAFT_MAX_VOTERS) == 0) continue;
+        cluster_node_down(&cluster, peers[0].node);
+        replica_cluster_until(&cluster, has_noticed_or_is_deposed, old,
+                              "the leader to notice that a node is down");
+        if (only_the_second_answers(old)) break;
+        cluster_node_up(&cluster, peers[0].node);
+    }
     bool done = false;
     replica_set_hand_over(old->set, note_done, &done);
     assert_int_equal(peers[1].node, replica_raft_status(old->replica).heir);
