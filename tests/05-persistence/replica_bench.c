@@ -132,6 +132,24 @@ void bench_sync(struct replica_bench *bench) {
     bench_until(bench, is_synced, bench->log);
 }
 
+static void do_nothing(void *arg) { (void)arg; }
+static void set_flag(void *flag) { *(bool *)flag = true; }
+static bool flag_is_set(void *flag) { return *(bool *)flag; }
+
+/* Each job that prepares a segment touches the disk before it submits the next. So none is left if
+ * an empty job passes through their lane while the disk is untouched. */
+void bench_settle(struct replica_bench *bench) {
+    uint64_t operations;
+    do {
+        bool passed = false;
+        struct env_work work = {.run = do_nothing, .done = set_flag, .arg = &passed};
+        bench_sync(bench);
+        operations = env_fault_operations(bench->env);
+        env_work_submit(bench->env, LANE_SEGMENT, &work);
+        bench_until(bench, flag_is_set, &passed);
+    } while (env_fault_operations(bench->env) != operations);
+}
+
 void bench_turn_apply(struct replica_bench *bench) {
     bench->set->lag.slice_end_ns = UINT64_MAX;
     replica_turn_apply(bench->set);

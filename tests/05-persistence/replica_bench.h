@@ -41,6 +41,9 @@ void bench_await(struct replica_bench *bench, bool (*condition)(void *arg), void
                  const char *name);
 /* Runs the loop until everything received so far is in the log and synced. */
 void bench_sync(struct replica_bench *bench);
+/* Of a faulty bench: the same, and until the log has prepared its next segment. Before that, a
+ * worker thread's writes and syncs count as operations of the disk, and may meet an armed fault. */
+void bench_settle(struct replica_bench *bench);
 /* Calls replica_turn_apply without the loop, and without a limit on the turn's time: only the loop
  * would begin the next slice, so a slow machine would decide the result. */
 void bench_turn_apply(struct replica_bench *bench);

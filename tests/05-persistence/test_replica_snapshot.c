@@ -109,7 +109,7 @@ static bool finish_with_fault(enum fault_kind fault, uint64_t at) {
     behind_open(&behind);
     struct env *env = behind.bench.env;
     struct replica *replica = replica_set_find(behind.bench.set, 1);
-    bench_sync(&behind.bench);
+    bench_settle(&behind.bench);
     assert_ok(receive_chunk(&behind, 0, &error), &error);
     env_fault_arm(env, fault, env_fault_operations(env) + at);
     bool accepted = receive_chunk(&behind, 1, &error) == STATUS_OK;
