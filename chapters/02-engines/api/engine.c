@@ -190,9 +190,13 @@ static void bound_at_prefix(struct engine_iterator *it, struct slice key) {
 
 bool engine_iterator_seek(struct engine_iterator *it, struct slice key) {
     if (it->seek_prefix != NULL) bound_at_prefix(it, key);
-    if (slice_compare(key, buf_slice(&it->lower)) <= 0) return engine_iterator_seek_first(it);
-    it->ops->seek(it, key);
-    return look(it);
+    if (slice_compare(key, buf_slice(&it->lower)) <= 0)
+        it->ops->seek_first(it);
+    else
+        it->ops->seek(it, key);
+    if (!look(it)) return false;
+    assert(slice_compare(it->ops->key(it), key) >= 0 && "a seek has landed before its key");
+    return true;
 }
 
 bool engine_iterator_seek_for_prev(struct engine_iterator *it, struct slice key) {
