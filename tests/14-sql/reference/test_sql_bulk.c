@@ -215,10 +215,16 @@ SQL_TEST("1", 0, a_copy_keeps_to_one_commit_beside_another_writer) {
     client_close(&other);
 }
 
+/* The sweep after a rollback is another writer, and could limit the next COPY to one commit. */
+static void ignore_other_writers(struct client *client) {
+    client->session->context.server->options.applied_entries = NULL;
+}
+
 SQL_TEST("1", 0, a_copy_that_ends_with_two_commits_under_way_leaves_no_row) {
     static const char *const errors[] = {
         [CANCEL] = "57014", [SEND_BAD_ROW] = "22P02", [TIME_OUT] = "statement timeout"};
     succeed(client, KEYED_TABLE);
+    ignore_other_writers(client);
     for (unsigned then = CANCEL; then <= TIME_OUT; then++) {
         set_up_watch(client, "BEGIN; SAVEPOINT s; TRUNCATE t", 256 << 20);
         if (then == TIME_OUT) succeed(client, "SET LOCAL statement_timeout = '1h'");
@@ -246,6 +252,7 @@ SQL_TEST("1", 0, of_two_portions_with_duplicates_the_earlier_is_reported) {
 
 /* A commit also holds an encoded copy of its portion, which the session is not charged for. */
 SQL_TEST("1", 0, a_copy_overlaps_its_commits_only_as_far_as_its_memory_allows) {
+    ignore_other_writers(client);
     for (uint64_t megabytes = 16; megabytes <= 32; megabytes += 4) {
         set_up_watch(client, "BEGIN; " KEYED_TABLE, megabytes << 20);
         assert_answer(COPIED "ROLLBACK\n", client, COPY "; ROLLBACK");
