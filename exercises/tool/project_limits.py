@@ -38,6 +38,8 @@ def run_limited(command: Sequence[str], environment: Mapping[str, str], sink: IO
             while time.monotonic() < deadline:
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     return process.wait(CHECK_INTERVAL_S)
+                if not isinstance(sink, int) and os.fstat(sink.fileno()).st_size >= FILE_LIMIT_MB << 20:
+                    return -signal.SIGXFSZ  # a program that uses env_uv ignores this signal
                 if resident_mb(process.pid) >= MEMORY_LIMIT_MB:
                     process.send_signal(signal.SIGXCPU)  # the grader then writes the call stack into the trace
                     with contextlib.suppress(subprocess.TimeoutExpired):
