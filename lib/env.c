@@ -153,6 +153,16 @@ void env_work_submit(struct env *env, enum work_lane lane, struct env_work *work
     env->ops->work_submit(env, lane, work);
 }
 
+static _Thread_local bool is_on_lane;
+
+void env_work_run(struct env_work *work) {
+    is_on_lane = true;
+    work->run(work->arg);
+    is_on_lane = false;
+}
+
+bool env_is_on_lane(void) { return is_on_lane; }
+
 enum status env_listen(struct env *env, const char *host, uint16_t port,
                        void (*on_accept)(void *arg, struct stream *stream), void *arg,
                        struct listener **out, struct error *error) {

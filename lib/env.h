@@ -133,6 +133,9 @@ struct env_work {
  * there is no cancel. So a node ends in this order: nothing new is submitted, what is under way
  * reports, memory goes. */
 void env_work_submit(struct env *env, enum work_lane lane, struct env_work *work);
+/* True inside the `run` of a work, also in a simulation, which has only one thread. For
+ * assertions. */
+bool env_is_on_lane(void);
 
 /* ---- streams -------------------------------------------------------------------------------- */
 

@@ -57,6 +57,8 @@ void env_core_fire_timers(struct env_core *core, uint64_t now_ns);
 /* The middle of a turn (env.h, invariant 3): tasks and hooks until no task is left. */
 void env_core_run_turn(struct env_core *core);
 bool env_core_has_tasks(const struct env_core *core);
+/* Calls the work's `run`, with env_is_on_lane true meanwhile. */
+void env_work_run(struct env_work *work);
 
 /* ---- tables --------------------------------------------------------------------------------- */
 

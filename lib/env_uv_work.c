@@ -44,7 +44,7 @@ static void lane_thread(void *arg) {
     activity->id = watchdog_thread_id();
     for (uint64_t job = 1; (work = take(lane)) != NULL; job++) {
         activity->job = job;
-        work->run(work->arg);
+        env_work_run(work);
         activity->job = 0;
         uv_mutex_lock(&machine->done_mutex);
         bool first = machine->done_first == NULL;

@@ -267,11 +267,13 @@ struct job {
 
 static void run_job(void *arg) {
     struct job *job = arg;
+    assert_true(env_is_on_lane());
     buf_append_byte(job->order, (uint8_t)job->name);
 }
 
 static void job_done(void *arg) {
     struct job *job = arg;
+    assert_false(env_is_on_lane());
     buf_append_byte(job->order, (uint8_t)(job->name - 'a' + 'A'));
 }
 

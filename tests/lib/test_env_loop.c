@@ -248,6 +248,7 @@ static struct job {
     struct env_work work;
     enum work_lane lane;
     pthread_t ran_on;
+    bool was_on_lane;
     int order;
 } jobs[WORKS];
 
@@ -258,12 +259,14 @@ static pthread_t loop_thread;
 static void run_job(void *arg) {
     struct job *job = arg;
     job->ran_on = pthread_self();
+    job->was_on_lane = env_is_on_lane();
     job->order = atomic_fetch_add(&ran, 1);
 }
 
 static void job_done(void *arg) {
     (void)arg;
     assert_true(pthread_equal(loop_thread, pthread_self()));
+    assert_false(env_is_on_lane());
     if (++reported == WORKS) env_stop(env);
 }
 
@@ -280,6 +283,7 @@ TEST("3", 0, work_runs_on_threads_of_its_lane_and_reports_on_the_loop) {
     assert_int_equal(WORKS, reported);
     for (int i = 0; i < WORKS; i++) {
         assert_false(pthread_equal(loop_thread, jobs[i].ran_on));
+        assert_true(jobs[i].was_on_lane);
         if (jobs[i].lane == LANE_READ || jobs[i].lane == LANE_SCAN) continue; /* two threads each */
         for (int k = 0; k < i; k++) {
             if (jobs[k].lane == jobs[i].lane) assert_true(jobs[k].order < jobs[i].order);

@@ -36,7 +36,9 @@ struct pending_writes *pending_writes_ref(struct pending_writes *pending) {
 }
 
 void pending_writes_unref(struct pending_writes *pending) {
-    if (pending && --pending->references == 0) mem_free(pending);
+    if (!pending) return;
+    assert(!env_is_on_lane());
+    if (--pending->references == 0) mem_free(pending);
 }
 
 void pending_writes_close(struct pending_writes *pending) {
@@ -47,6 +49,7 @@ void pending_writes_close(struct pending_writes *pending) {
 bool pending_writes_are_closed(const struct pending_writes *pending) { return pending->closed; }
 
 bool pending_writes_add(struct pending_writes *pending, const struct write_batch *batch) {
+    assert(!env_is_on_lane());
     struct slice encoded = write_batch_encoded(batch);
     if (batch->count > pending->capacity - pending->count) return false;
     if (encoded.len > PENDING_BYTES_MAX - pending->used_bytes) return false;
@@ -84,6 +87,7 @@ static void sort_in(struct pending_writes *pending, size_t index) {
 }
 
 struct pending_view pending_writes_view(struct pending_writes *pending) {
+    assert(!env_is_on_lane() && "a read on a lane needs a snapshot");
     while (pending->sorted_count < pending->count)
         sort_in(pending, pending->sorted_count++);
     return sorted_so_far(pending);

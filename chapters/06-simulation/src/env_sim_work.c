@@ -83,7 +83,7 @@ static void on_work_end(void *arg) {
         return;
     }
     PROBE(PROBE_TASK, &work->machine->core, work->work);
-    work->work->run(work->work->arg);
+    env_work_run(work->work);
     work->state = WORK_RAN;
     work->machine->lanes_busy[work->lane]--;
     schedule_work(work, SIM_WORK_DONE, 0, on_work_done);

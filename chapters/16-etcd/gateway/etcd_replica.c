@@ -123,6 +123,7 @@ static void finish_usage(void *arg) {
     struct usage_read *read = arg;
     if (read->status == STATUS_OK) read->server->usage = read->usage;
     read->server->reads_usage = false;
+    engine_snapshot_release(read->reader.engine, read->reader.snapshot);
     mem_free(read);
 }
 
@@ -137,6 +138,7 @@ static void refresh_usage(struct etcd_server *server) {
     }
     server->reads_usage = true;
     read->reader.no_wait = false;
+    read->reader.snapshot = engine_snapshot_new(read->reader.engine);
     read->work = (struct env_work){.run = read_usage, .done = finish_usage, .arg = read};
     env_work_submit(server->env, LANE_READ, &read->work);
 }

@@ -158,7 +158,7 @@ static void run_scan(void *arg) {
         return;
     }
     meter.event = (struct work){0};
-    work->run(work->arg);
+    env_work_run(work);
     *earliest_ns = meter.sim->now_ns + charge(machine);
     schedule_scan(work, SIM_WORK_DONE, *earliest_ns, work->done, work->arg);
 }

@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 
 from cairntest.check import equal, say, soak, test, within
 from cairntest.etcd_tools import Http, b64, etcdctl, kill_leader, leader_port, ports_of
@@ -56,6 +57,20 @@ def a_full_etcd_quota_is_freed_by_compaction_and_the_disk_by_defragmentation():
         etcdctl(ports, "put", "a", "1")
         # Defragmentation has emptied the cache, so the node reads the alarm in the background.
         until("the storage is healthy", lambda: http.ask("GET", "/health/storage")[0] == 200)
+
+
+@test
+def the_etcd_size_is_reported_from_a_cold_cache():
+    """The size is then read on a worker thread, where a read without a snapshot fails an assertion."""
+    def reported_size():
+        return int(re.search(rb"\ncairn_etcd_size_bytes (\d+)\n", http.ask("GET", "/metrics")[1])[1])
+
+    with Cluster(1) as cluster:
+        http = Http(cluster.port)
+        for count in range(1, 4):
+            http.call("kv/put", key=b64(f"k{count}"), value=b64(os.urandom(MIB)))
+            etcdctl(ports_of(cluster), "defrag")  # rewrites the files, so their blocks are not cached
+            until("the new size is reported", lambda: reported_size() // MIB == count)
 
 
 @test
