@@ -132,7 +132,7 @@ void sim_settle_work(struct sim_machine *machine) {
         unlink_work(work);
         work->state = WORK_SETTLED;
         if (state == WORK_WAITING) mem_free(work); /* no event has it */
-        if (state != WORK_RAN) ended->run(ended->arg);
+        if (state != WORK_RAN) env_work_run(ended);
         ended->done(ended->arg);
     }
     machine->settling = false;

@@ -153,8 +153,11 @@ static enum status own_horizon(struct evaluation *evaluation, hlc_timestamp *hor
 enum status leader_horizon_evaluate(struct evaluation *evaluation, struct error *error) {
     const Cairn__TxnHorizon *request = evaluation->decoded;
     const struct leader_commands *commands = evaluation->command->context;
-    hlc_timestamp horizon = commands->horizon;
-    if (!request->of_all) TRY(own_horizon(evaluation, &horizon, error));
+    hlc_timestamp horizon = 0;
+    if (request->of_all)
+        horizon = commands->horizon; /* the loop owns it; only the other branch can go to a lane */
+    else
+        TRY(own_horizon(evaluation, &horizon, error));
     Cairn__TxnCommitReply reply = CAIRN__TXN_COMMIT_REPLY__INIT;
     reply.commit_timestamp = horizon;
     rpc_pack(evaluation->reply, &reply.base);
