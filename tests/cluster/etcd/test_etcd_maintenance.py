@@ -3,11 +3,11 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 
 from cairntest.check import equal, say, soak, test, within
 from cairntest.etcd_tools import Http, b64, etcdctl, kill_leader, leader_port, ports_of
 from cairntest.processes import Cluster, temporary_directory, until
+from helpers.nodes import metric
 
 MIB = 2**20
 EVERYTHING = {"key": b64("\0"), "range_end": b64("\0")}
@@ -62,15 +62,12 @@ def a_full_etcd_quota_is_freed_by_compaction_and_the_disk_by_defragmentation():
 @test
 def the_etcd_size_is_reported_from_a_cold_cache():
     """The size is then read on a worker thread, where a read without a snapshot fails an assertion."""
-    def reported_size():
-        return int(re.search(rb"\ncairn_etcd_size_bytes (\d+)\n", http.ask("GET", "/metrics")[1])[1])
-
     with Cluster(1) as cluster:
         http = Http(cluster.port)
         for count in range(1, 4):
             http.call("kv/put", key=b64(f"k{count}"), value=b64(os.urandom(MIB)))
             etcdctl(ports_of(cluster), "defrag")  # rewrites the files, so their blocks are not cached
-            until("the new size is reported", lambda: reported_size() // MIB == count)
+            until("the new size is reported", lambda: metric(cluster[1], "cairn_etcd_size_bytes") // MIB == count)
 
 
 @test
