@@ -23,7 +23,7 @@ from generators.random_switches import SWITCHES
 
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
-LAST_RELEASE = "eb3406c1"
+LAST_RELEASE = "0c351f4a"
 CONFIRMATIONS = 3
 CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
 
