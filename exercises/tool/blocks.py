@@ -21,6 +21,7 @@ import lesson_films
 import metric_list
 import reading_list
 import route
+import source_list
 import walkthrough_films
 from chapter import BUILD, Chapter, Trouble, read
 from course_map import ROUTE, subject_of_chapter
@@ -197,11 +198,28 @@ def link_to(target, page, words=None):
     return f"[{words or title_of(target)}]({os.path.relpath(target.path, os.path.dirname(page.path))})"
 
 
+def bare_title(lesson):
+    """Without the number that commands use."""
+    title = title_of(lesson).partition(": ")[2]
+    return title[:1].upper() + title[1:]
+
+
 def numbered_link(lesson, page):
-    """A required lesson's link begins with its place in the course."""
+    """A required lesson goes by its place in the course. An optional one has only its number."""
     required = route.lessons()
-    place = f"{required.index(lesson.path) + 1}\\. " if lesson.path in required else ""
-    return place + link_to(lesson, page)
+    if lesson.path not in required:
+        return link_to(lesson, page)
+    return f"{required.index(lesson.path) + 1}\\. {link_to(lesson, page, bare_title(lesson))}"
+
+
+def block_sources(page, _):
+    lessons = {lesson.lesson: lesson for lesson in lessons_of(page.chapter)}
+    files = source_list.by_lesson(page)
+    rows = [(numbered_link(lessons[lesson], page), ", ".join(source_list.link(*file) for file in its_files))
+            for lesson, its_files in files.items()]
+    total = sum(count for its_files in files.values() for _, count in its_files)
+    return [f"These files are worth reading whole, in this order: about {total:,} lines. They contain the solutions, "
+            "so solve a lesson first.", "", *table(("after lesson", "files (approximate lines)"), rows)]
 
 
 def block_route(guide, _):
@@ -242,12 +260,36 @@ def block_place(page, _):
     return ["*Optional lesson*" if route.is_optional(page.path) else f"*Lesson {route.place(page.path)}*"]
 
 
+def in_a_row(items):
+    return f"{', '.join(items[:-1])} and {items[-1]}" if len(items) > 1 else items[0]
+
+
+def skip_notice(page):
+    """Says what "Next" skips where the numbers jump. route_check.py checks that nothing required depends on it."""
+    skipped = route.skipped_by_next(page.path)
+    lessons = [link_to(Page(stop.path), page, f"{stop.chapter}.{stop.lesson}") for stop in skipped if stop.lesson is not None]
+    chapters = [link_to(Page(stop.path), page, title_of(Page(stop.path)).partition(":")[0])
+                for stop in skipped if stop.lesson is None]
+    groups = [f"the optional {noun}{'s' if len(links) > 1 else ''} {in_a_row(links)}"
+              for noun, links in (("lesson", lessons), ("chapter", chapters)) if links]
+    if not groups:
+        return []
+    return [f"This skips {', and '.join(groups)}. No required lesson depends on {'them' if len(skipped) > 1 else 'it'}."]
+
+
+def next_title(following):
+    if following.path in route.lessons():
+        return f"lesson {route.place(following.path)}, {bare_title(following)}"
+    return title_of(following)
+
+
 def block_next(page, _):
     """The end of a page. A chapter's last required lesson also gives the commands for its layer."""
     following = route.next_page(page.path)
     if not following:
         raise Trouble("no page follows this one")
-    lines = [f"**Next: {link_to(Page(following), page)}.**"]
+    title = next_title(Page(following))
+    lines = [f"**Next: {link_to(Page(following), page, title)}{'' if title.endswith('?') else '.'}**", *skip_notice(page)]
     number = (page.chapter or "")[:2]
     if page.path == route.lessons()[-1]:  # its transcripts run the learner's code
         lines[:0] = [f"    make test CH={number}   # this layer's tests", ""]
@@ -301,7 +343,8 @@ def block_functions(_, __):
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
           "opening": block_opening, "next": block_next, "commands": block_commands,
           "route": block_route, "reading": block_reading, "flags": block_flags, "functions": block_functions,
-          "metrics": block_metrics, "place": block_place, "film": block_film, "run": block_run}
+          "metrics": block_metrics, "place": block_place, "sources": block_sources, "film": block_film,
+          "run": block_run}
 
 
 def edits(page):

@@ -247,6 +247,9 @@ What this layer adds to those below, in a paragraph.
 
 ## Reading list
 
+<!-- table: sources -->
+<!-- end -->
+
 <!-- table: reading -->
 <!-- end -->
 

@@ -31,11 +31,14 @@ def path_of(chapter, name):
     return layout.resolve(f"chapters/{chapter}", name)
 
 
-def quoted(chapter):
-    """The lowest lesson that quotes each file, itself or on the page of its solution, in the order of first mention."""
+def quoted(chapter, lessons=None):
+    """The lowest lesson that quotes each file, itself or on the page of its solution, in the order of first mention.
+    With `lessons`, only those count."""
     found = {}
     for page in lessons_of(chapter) + solutions_of(chapter):
         lesson = page.step
+        if lessons is not None and lesson not in lessons:
+            continue
         for code in page.codes:
             try:
                 path = excerpts.find_file(code.text.split(":")[0].strip())

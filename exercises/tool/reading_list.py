@@ -6,6 +6,8 @@ are listed by folder, as not taught. The same page describes each folder that ha
 
     <!-- folder extras/: the row cache and the pushdown hooks -->
 """
+from __future__ import annotations
+
 import os
 import re
 
@@ -17,8 +19,9 @@ from pages import reading_page
 DESCRIPTION = re.compile(r"^<!-- folder (\S+)/: (.+?) -->$", re.M)
 
 
-def core_files(chapter: str, additions: list[str]) -> dict[str, int]:
-    """path -> lesson, in reading order: by lesson, then by first excerpt, each header before its source."""
+def core_files(chapter: str, additions: list[str], lessons: list[int] | None = None) -> dict[str, int]:
+    """path -> lesson, in reading order: by lesson, then by first excerpt, each header before its source.
+    With `lessons`, only those count."""
     paths = {os.path.basename(path): path for path in layout.sources(f"chapters/{chapter}")}
     named = []
     for addition in additions:
@@ -26,14 +29,14 @@ def core_files(chapter: str, additions: list[str]) -> dict[str, int]:
         if name not in paths or not number.isdigit():
             raise Trouble(f"{addition}: expected FILE:LESSON, with a file of chapters/{chapter}")
         named.append((name, int(number)))
-    quoted = [(name, lesson) for name, lesson in owners.quoted(chapter).items()
+    quoted = [(name, lesson) for name, lesson in owners.quoted(chapter, lessons).items()
               if name != "node.c" and "/demo/" not in paths.get(name, "")]
     exercise = Chapter(chapter, names)
     plain = [(hole.file, hole.step) for hole in exercise.holes if exercise.is_plain(hole.step)]
     core: dict[str, int] = {}
     for name, lesson in sorted([*named, *quoted, *plain], key=lambda entry: entry[1]):
         for part in (name.removesuffix(".c") + ".h", name):
-            if part in paths:
+            if part in paths and (lessons is None or lesson in lessons):
                 core.setdefault(paths[part], lesson)
     return core
 
@@ -60,9 +63,11 @@ def folder_lines(root: str, core: dict[str, int]) -> list[str]:
 def block(chapter: str, arguments: str) -> list[str]:
     root = f"chapters/{chapter}"
     core = core_files(chapter, arguments.split())
-    lines = lesson_lines(root, core)
-    if others := folder_lines(root, core):
-        lines += ["", "Not taught:", "", *others]
+    folders = folder_lines(root, core)
+    others = ["Not taught:", "", *folders] if folders else []
+    if reading_page(chapter) == f"{root}/README.md":  # its block `sources` lists the core
+        return others
+    lines = lesson_lines(root, core) + (["", *others] if others else [])
     return ["**These files contain the solutions.** The lessons quote what you need, so read a lesson's files after "
             "you have solved it.", "",
             '<details markdown="1"><summary>The files in order</summary>',

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 from typing import NamedTuple
 
@@ -60,6 +61,17 @@ def next_page(path: str) -> str | None:
     if later and is_optional(path) and later[0].chapter == stops()[path].chapter:
         return later[0].path
     return next_required(path)
+
+
+def skipped_by_next(path: str) -> list[Stop]:
+    """The optional lessons and chapters that explain a jump in the numbers between this page and the next.
+    A chapter is represented by its overview. Optional lessons at the end of a chapter cause no jump by themselves."""
+    here, following = stops()[path], next_page(path)
+    between = list(itertools.takewhile(lambda stop: stop.path != following, stops_after(path)))
+    lessons = [stop for stop in between if stop.chapter == here.chapter]
+    chapters = [stop for stop in between if stop.chapter != here.chapter and stop.lesson is None]
+    is_jump = chapters or following and stops()[following].chapter == here.chapter
+    return lessons + chapters if is_jump else []
 
 
 def ends_chapter(path: str) -> bool:

@@ -111,7 +111,7 @@ def check_overview(page):
     """A chapter with lesson files names them, and its core files, in generated blocks."""
     if page.is_lesson or page.path != f"chapters/{page.chapter}/README.md" or not lesson_files(page.chapter):
         return
-    for name, holder in ("lessons", page), ("reading", Page(reading_page(page.chapter))):
+    for name, holder in ("lessons", page), ("sources", page), ("reading", Page(reading_page(page.chapter))):
         if name not in [block.name for block in holder.blocks]:
             page.complain(1, f"the overview of a chapter with lessons has a block `<!-- table: {name} -->`", mend=False)
     numbers = [lesson.lesson for lesson in lessons_of(page.chapter)]
