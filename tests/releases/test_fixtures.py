@@ -4,14 +4,14 @@ import shutil
 
 from cairntest.check import equal, test, within
 from cairntest.processes import CAIRN, run_program, temporary_directory, until
-from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, NOT_UPGRADED,
-                      RELEASE_0_10, RELEASE_0_11, UPGRADED, cairn, check_keys, cluster_of, expected, fingerprint,
-                      for_later_releases, levels, run_checks, unpack, write_keys)
+from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8,
+                      LOWEST, RELEASE_0_10, RELEASE_0_11, UPGRADED, cairn, check_keys, cluster_of, expected,
+                      fingerprint, for_later_releases, levels, not_upgraded, run_checks, unpack, write_keys)
 from stored_json import check_documents
 
 
 @for_later_releases
-def directories_of_release_n_open_on_every_engine(release, _level):
+def directories_of_release_n_open_on_every_engine(release, level):
     for layout, (engine, nodes) in LAYOUTS.items():
         directory = unpack(release, layout)
         if engine == "mem":  # the only one that needs its flag; a start without it leaves this file of RocksDB behind
@@ -21,14 +21,14 @@ def directories_of_release_n_open_on_every_engine(release, _level):
             equal(expected(release), run_checks(release, cluster[nodes]), layout)
             check_keys(cluster[nodes])
             check_documents(cluster[nodes], "samples", "p")
-            until(f"{layout}: all are raised", lambda: levels(cluster) == [NOT_UPGRADED] * nodes)
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [not_upgraded(level)] * nodes)
             cairn(cluster, 0, "check")
 
 
 @for_later_releases
-def a_cluster_of_release_n_is_upgraded_and_survives_a_crash_with_two_of_its_nodes(release, _level):
+def a_cluster_of_release_n_is_upgraded_and_survives_a_crash_with_two_of_its_nodes(release, level):
     with cluster_of("", directory=unpack(release, "three")) as cluster:
-        until("the nodes know their new addresses", lambda: levels(cluster) == [NOT_UPGRADED] * 3)
+        until("the nodes know their new addresses", lambda: levels(cluster) == [not_upgraded(level)] * 3)
         cairn(cluster, 0, "cluster", "upgrade")
         equal([UPGRADED] * 3, levels(cluster))
         cluster.kill_all()
@@ -40,7 +40,7 @@ def a_cluster_of_release_n_is_upgraded_and_survives_a_crash_with_two_of_its_node
 @test
 def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
     """Each new function would make the stored calls ambiguous, or match them better."""
-    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11:
+    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8:
         with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
             with cluster[1].connect(database="diary") as sql:
                 sql.run("CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE RETURN 1000")
@@ -49,7 +49,7 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
                     equal("0", sql.query(f"INSERT INTO {table} (id) VALUES (99) RETURNING edits").value)
                 if release != LEVEL_3:
                     equal("300", sql.query("SELECT best()").value)
-                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11):
+                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8):
                     sql.run("""CREATE FUNCTION own.sqrt(int, int DEFAULT 0) RETURNS int RETURN 0;
                         CREATE FUNCTION first_of(int[]) RETURNS int RETURN 0""")
                     equal([("104", "213")], sql.query("SELECT stored, own.bound_root(4) FROM own.both_roots").rows)
@@ -99,7 +99,7 @@ def directories_of_release_0_2_open_on_every_engine():
         with cluster_of("", nodes, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
             equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[nodes]), layout)
             check_documents(cluster[nodes], "samples", "p")
-            until(f"{layout}: all are raised", lambda: levels(cluster) == [NOT_UPGRADED] * nodes)
+            until(f"{layout}: all are raised", lambda: levels(cluster) == [not_upgraded(LOWEST)] * nodes)
             cairn(cluster, 0, "check")
 
 
@@ -154,7 +154,7 @@ def one_directory_of_an_old_cluster_is_recovered():
         equal(0, code, text)
         with cluster_of("", 1, directory=new) as cluster:
             equal(expected(release), run_checks(release, cluster[1]))
-            equal([NOT_UPGRADED], levels(cluster))
+            equal([not_upgraded(LOWEST)], levels(cluster))
 
 
 @test

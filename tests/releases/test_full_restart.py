@@ -92,7 +92,7 @@ def a_node_beside_running_peers_of_release_n_rolls_or_exits_untouched(release, l
         before = fingerprint(node.data)
         node.release = ""
         node.start()
-        if level != LOWEST:
+        if level < LOWEST:
             equal(1, node.await_end())
             within(node.log_tail(1), "release 0.8 or older", "stop all nodes", "upgrading.md")
             changed = {path.name for path, _ in before.items() ^ fingerprint(node.data).items()}
@@ -120,7 +120,7 @@ def a_secure_local_cluster_of_release_n_is_restarted_or_refused_and_keeps_its_ro
     cluster = LocalCluster(program=str(Path(cairnd_of(release)).with_name("cairn"))).start("--secure")
     cluster.cairn("sql", "-c", "CREATE ROLE app LOGIN; CREATE TABLE t AS SELECT 77 AS a; GRANT SELECT ON t TO app")
     cluster.program = CAIRN
-    if level == LOWEST:
+    if level >= LOWEST:
         cluster.cairn("cluster", "restart")
     else:
         pids = cluster.pids()

@@ -6,8 +6,8 @@ from cairntest.bank import LedgerBank
 from cairntest.check import equal, fails, within
 from cairntest.processes import TABLES, until
 from cairntest.serials import Serials
-from releases import (LAST_RELEASE, LOWEST, NOT_UPGRADED, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of,
-                      expected, levels, run_checks, run_script, truncate_log, with_binaries, write_keys)
+from releases import (LAST_LEVEL, LAST_RELEASE, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of, expected, levels,
+                      not_upgraded, run_checks, run_script, truncate_log, with_binaries, write_keys)
 
 ROUNDS = int(os.environ.get("RELEASES_ROUNDS", "1"))
 OLD, NEW = LAST_RELEASE, ""
@@ -71,7 +71,7 @@ def three_nodes_roll_forward_and_back_without_losing_a_transfer():
             cairn(cluster, 0, "sql", "-c", f"ANALYZE {name}")
         with LedgerBank(cluster) as bank:
             roll(cluster, bank, [NEW, OLD] * ROUNDS + [NEW], load_and_change_a_key)
-            equal([NOT_UPGRADED] * 3, levels(cluster))
+            equal([not_upgraded(LAST_LEVEL)] * 3, levels(cluster))
             cairn(cluster, 0, "cluster", "upgrade")
             equal([UPGRADED] * 3, levels(cluster))
             bank.await_progress()
@@ -98,17 +98,13 @@ def no_serial_key_is_given_twice_in_a_rolling_upgrade():
 
 @with_binaries
 def nodes_of_both_releases_are_drained_and_removed_through_a_node_of_the_last_one():
-    """That release can neither drain its clients nor check a removal beforehand."""
     with cluster_of(OLD) as cluster:
         new = replace(cluster[2], NEW)
         add_node(cluster, OLD).await_serving()
-        with cluster[3].connect() as session:
-            assert "warning" not in cairn(cluster, 0, "node", "drain", "3")
-            equal("1", session.query("SELECT 1").value)
-        cairn(cluster, 0, "node", "resume", "3")
-        cairn(cluster, 0, "node", "drain", "2")
-        fails("57P03", new.connect)
-        cairn(cluster, 0, "node", "resume", "2")
+        for node in cluster[3], new:
+            cairn(cluster, 0, "node", "drain", str(node.number))
+            fails("57P03", node.connect)
+            cairn(cluster, 0, "node", "resume", str(node.number))
         cairn(cluster, 0, "node", "remove", "4")
         within(cairn(cluster, 1, "node", "remove", "2"), "only 2 would remain")
         assert new.serves()
@@ -156,8 +152,8 @@ def founders_of_both_releases_share_their_tables():
             run_script(OLD, "tail.sql", cluster[2])
             for node in cluster.nodes:
                 equal(expected(OLD), run_checks(OLD, node))
-            equal([(LOWEST, LOWEST)] * 3, [row[1:] for row in levels(cluster)])
-            within(cairn(cluster, 1, "cluster", "upgrade"), f"supports only feature level {LOWEST}")
+            equal([(LAST_LEVEL, LAST_LEVEL)] * 3, [row[1:] for row in levels(cluster)])
+            within(cairn(cluster, 1, "cluster", "upgrade"), f"supports only feature level {LAST_LEVEL}")
 
 
 @with_binaries
