@@ -30,6 +30,11 @@ WANTED_BLOCKS = {"What you will be able to do": "time", "The contract": "holes",
 PROGRAM = re.compile(r"\bbuild/(?:(?:asan|tsan)/)?(?:[0-9]{2}-[\w-]+/node|cairnd?|(?:bench|tests)/[\w/-]+)(?![\w./-])"
                      r"|\bchapters/[0-9]{2}-[\w-]+/run\b")
 MAKE = re.compile(r"(?<![\w/-])make\b([^;&|>]*)")
+# What shows that "Break it" has the reader edit a file, and what undoes that: in its prose, and in its transcripts.
+EDIT_IN_PROSE = r"\b(?:Make|In) your\b|make grade|MINE=red"
+UNDO_IN_PROSE = r"\b(?:[Uu]ndo|[Rr]estore)\b|\b[Pp]ut (?:\w+ ){1,2}back\b"
+EDIT_IN_FENCE = r"^```console.* bug=|^\$ (?:patch|sed -i)"
+UNDO_IN_FENCE = r"^\$ (?:patch -\w*R|cp \S+\.old )"
 
 
 def check(page):
@@ -42,6 +47,7 @@ def check(page):
         check_size(page)
         check_secrets(page)
         check_tasks(page)
+        check_edits_are_undone(page)
         if has_solution(page):
             check_names_needed(page)
     if page.solution is not None:
@@ -244,6 +250,20 @@ def check_tasks(page):
             if name[1].lower() < previous.lower():
                 page.complain(number, f"helpers are listed alphabetically: {name[1]} comes before {previous}", mend=False)
             previous = name[1]
+
+
+def check_edits_are_undone(page):
+    """A bug that stays in the reader's file drops the lesson from `MINE=1`, and one in the reference breaks later pages."""
+    begin = next((line for line, _, title in page.headings if title == "Break it"), len(page.lines))
+    end = next((line for line, _, _ in page.headings if line > begin), len(page.lines))
+    prose, last_edit = dict(page.prose), None
+    for number in range(begin + 1, end):
+        undo, edit = (UNDO_IN_PROSE, EDIT_IN_PROSE) if number in prose else (UNDO_IN_FENCE, EDIT_IN_FENCE)
+        for found in re.finditer(f"(?P<undo>{undo})|{edit}", page.lines[number - 1]):
+            last_edit = None if found["undo"] else number
+    if last_edit:
+        page.complain(last_edit, '"Break it" edits a file here, and does not undo that: end with "Undo your change, and grade '
+                      'again.", or with `patch -R` in the transcript', mend=False)
 
 
 def check_size(page):
