@@ -91,6 +91,14 @@ void bind_effects_of_rule(struct binder *binder, const struct sql_expr *expr) {
         bind_effects_of_rule(binder, expr->args[i]);
 }
 
+enum sql_effects sql_bind_effects(struct sql_build *build, struct sql_expr *const *exprs,
+                                  uint32_t count) {
+    struct binder binder = {.build = build, .arena = build->arena};
+    for (uint32_t i = 0; i < count; i++)
+        if (exprs[i]) bind_effects_of_rule(&binder, exprs[i]);
+    return binder.effects.level;
+}
+
 void bind_effects_of_write(struct binder *binder, const struct sql_table *table,
                            enum sql_row_event event) {
     for (uint32_t i = 0; i < table->trigger_count; i++) {

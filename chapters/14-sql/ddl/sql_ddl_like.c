@@ -146,10 +146,7 @@ static enum status find_source(struct ddl *ddl, const struct ast_relation *name,
         return STATUS_OK;
     }
     TRY(ddl_find_existing(ddl, name, &found));
-    *out = sql_object_relation(found);
-    if (!*out)
-        return sql_error_set_at(ddl->error, name->position, SQLSTATE_UNDEFINED_TABLE,
-                                "relation \"%s\" does not exist", name->name);
+    *out = sql_object_table(found);
     if (!sql_has_row_type(&(*out)->object)) {
         (void)sql_error_set_at(ddl->error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                "relation \"%s\" is invalid in LIKE clause", name->name);

@@ -16,6 +16,13 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
         return STATUS_INVALID;
     }
     TRY(ddl_find_existing(ddl, &options->owner, &object));
+    if (object->kind != AST_TABLE && object->kind != AST_VIEW) {
+        (void)sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                            "sequence cannot be owned by relation \"%s\"", object->name);
+        sql_error_detail(ddl->error, "This operation is not supported for %ss.",
+                         sql_kind(object->kind)->name);
+        return STATUS_INVALID;
+    }
     if (!ddl_same_lifetime(&sequence->object, object)) {
         return sql_error_set(ddl->error, "55000",
                              "sequence must be in same schema as table it is linked to");

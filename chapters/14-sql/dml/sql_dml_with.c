@@ -7,6 +7,7 @@
 #include "sql_dml_internal.h"
 #include "sql_moves.h"
 #include "sql_references.h"
+#include "sql_sequences.h"
 #include "txn_locks.h"
 
 static struct sql_run *new_rows(struct dml_statement *statement, const struct sql_plan *plan,
@@ -55,7 +56,9 @@ static enum status run_writes(struct dml_statement *statement, bool are_read,
         uint64_t rows;
         if ((with->references > 0) != are_read) continue;
         TRY(sql_run_turn_to(statement->run, with->shared.first, error));
+        sql_sequences_begin_step(statement->context);
         enum status status = dml_write(statement, with->shared.first, &rows, &returned, error);
+        if (status == STATUS_OK && are_read && rows > 1) sql_sequences_end_step(statement->context);
         if (status == STATUS_OK && are_read)
             status = sql_run_share(statement->run, &with->shared, returned, error);
         sql_run_free(returned);
@@ -94,6 +97,7 @@ enum status sql_dml_execute(struct sql_context *context,
     if (status == STATUS_OK) status = run_writes(&statement, true, error);
     if (status == STATUS_OK) status = run_itself(&statement, rows, returned, error);
     if (status == STATUS_OK) status = run_writes(&statement, false, error);
+    if (statement.several) sql_sequences_end_steps(context);
     if (status == STATUS_OK) status = sql_moves_verdict(context, error);
     if (status == STATUS_OK) status = unlock_unwritten(&statement, mark, error);
     sql_run_free(statement.run);

@@ -39,7 +39,9 @@ static struct address address_of(const struct sql_system *system, const struct s
         break;
     }
     const struct sql_table_column *column = &table->columns[part.place];
-    if (!sql_column_is_visible(column)) return (struct address){0};
+    /* Release 0.12 let a sequence be owned by the value of a domain, which is no column. */
+    if (!sql_column_is_visible(column) || !sql_is_relation(&table->object))
+        return (struct address){0};
     if (part.kind == SQL_PART_COLUMN) return (struct address){OID_PG_CLASS, oid, column->id};
     return (struct address){
         OID_PG_ATTRDEF,

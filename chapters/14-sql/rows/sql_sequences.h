@@ -31,6 +31,14 @@ enum status sql_sequences_go_back(struct sql_context *context, txn_savepoint_id 
 void sql_sequences_begin_statement(struct sql_context *context);
 void sql_sequences_repeat_statement(struct sql_context *context);
 
+/* Some statements run in steps, each for all rows, where PostgreSQL takes one row through all of
+ * them. currval in a later step would return the last row's value for every row. So once a step
+ * has drawn several values from a sequence, currval fails with 0A000 until the next nextval, or
+ * until the steps end. */
+void sql_sequences_begin_step(struct sql_context *context);
+void sql_sequences_end_step(struct sql_context *context);
+void sql_sequences_end_steps(struct sql_context *context);
+
 /* The state that the session's next nextval would find, whatever its snapshot. Only a historical
  * transaction reads an older one. */
 enum status sql_sequence_read_latest(struct sql_context *context, uint64_t id,

@@ -2,7 +2,7 @@
 import os
 import signal
 
-from cairntest.check import equal, slow, test
+from cairntest.check import equal, fails, slow, test
 from cairntest.processes import Cluster, temporary_directory, until
 from cairntest.serials import Serials
 from helpers.nodes import cairn
@@ -36,6 +36,31 @@ def a_clean_stop_leaves_no_gap():
             node.process.send_signal(signal.SIGTERM)
             node.await_end()
         equal(101, ask(node.start().await_serving(), "SELECT nextval('s')"))
+
+
+@test
+def the_first_value_after_a_restart_reaches_a_node_with_an_old_descriptor():
+    insert = "INSERT INTO orders DEFAULT VALUES RETURNING id"
+    with Cluster() as cluster, cluster[1].connect() as changer, cluster[2].connect() as user:
+        changer.run("CREATE SEQUENCE invoice CACHE 30; CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY)")
+        for change, draw, expected in [("ALTER SEQUENCE invoice RESTART WITH 500", "SELECT nextval('invoice')", "500"),
+                                       ("ALTER SEQUENCE invoice INCREMENT 2", "SELECT nextval('invoice')", "531"),
+                                       ("ALTER TABLE orders ALTER id RESTART WITH 70", insert, "70"),
+                                       ("TRUNCATE orders RESTART IDENTITY", insert, "1")]:
+            user.run(draw)
+            changer.run(change)
+            equal(expected, user.query(draw).value, change)
+
+
+@test
+def currval_is_refused_where_every_row_would_get_the_value_of_the_last():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE TABLE t (id serial, name text); INSERT INTO t (name) VALUES ('a'), ('b')")
+        for statement in ("WITH i AS (INSERT INTO t (name) VALUES ('c'), ('d') RETURNING id) SELECT lastval() FROM i",
+                          "BEGIN; ALTER TABLE t ADD n serial, ADD m int DEFAULT currval('t_n_seq')"):
+            fails("0A000", lambda: sql.query(statement))
+            sql.run("ROLLBACK")
+        equal("4", sql.query("SELECT currval('t_id_seq')").value)
 
 
 def disturb(cluster, serials, number):

@@ -77,3 +77,14 @@ TABLE released;
 UPDATE job SET kind = 9 WHERE id IN (SELECT id FROM job WHERE pg_try_advisory_lock(id) LIMIT 2) RETURNING kind;
 TABLE released;
 SELECT pg_try_advisory_lock(1), pg_advisory_unlock(1), pg_advisory_unlock(1) FROM generate_series(1, 2);
+-- The defaults of added columns are computed a row at a time.
+CREATE TABLE bill (payer text PRIMARY KEY);
+INSERT INTO bill VALUES ('a'), ('b'), ('c');
+CREATE SEQUENCE stamp;
+ALTER TABLE bill ADD id serial, ADD code text DEFAULT 'B-' || currval('bill_id_seq'), ADD latest bigint DEFAULT lastval();
+ALTER TABLE bill ADD twice text DEFAULT nextval('stamp') || '/' || currval('stamp');
+ALTER TABLE bill ADD odd int DEFAULT nextval('stamp'), ADD even int DEFAULT nextval('stamp');
+SELECT * FROM bill ORDER BY payer;
+WITH added AS (INSERT INTO bill (payer) VALUES ('d') RETURNING id) SELECT id, currval('bill_id_seq') FROM added;
+WITH added AS (INSERT INTO bill (payer) VALUES ('e'), ('f') RETURNING id, code) SELECT * FROM added;
+SELECT currval('bill_id_seq');

@@ -174,3 +174,13 @@ SELECT nextval('fresh');
 INSERT INTO users DEFAULT VALUES;
 COMMIT;
 SELECT nextval('fresh');
+-- A type is no relation, and only a table or a view can own a sequence.
+create domain amount as int;
+create materialized view no_owner as select 1 as value;
+create sequence unowned;
+create sequence of_domain owned by amount.value;
+alter sequence unowned owned by amount.value;
+alter sequence unowned owned by no_owner.value;
+alter sequence unowned owned by unowned.last_value;
+create function of_domain(amount.value%type) returns int return 1;
+truncate amount;
