@@ -81,5 +81,5 @@ def ends_chapter(path: str) -> bool:
 
 
 def place(path: str) -> str:
-    """A required lesson's place in the course, such as "9 of 28"."""
+    """A required lesson's place in the course, such as "9 of 27"."""
     return f"{lessons().index(path) + 1} of {len(lessons())}"

@@ -276,7 +276,7 @@ static void add_batch(struct killed_log *log) {
     }
     static const char *const harms[] = {"", ", one byte changed", ", lost (all zeros)",
                                         ", out of sequence"};
-    size_t harm = !log->damaged && draw_chance(20) ? 1 + draw_below(first ? 2 : 3) : 0;
+    size_t harm = draw_chance(20) ? 1 + draw_below(first || log->damaged ? 2 : 3) : 0;
     if (harm == 3) header.sequence += draw_bool() ? 1 : UINT64_MAX;
     note("batch at %ju: {.sequence = %ju, .synced = %ju, .body_bytes = %u}%s", (uintmax_t)log->end,
          (uintmax_t)header.sequence, (uintmax_t)header.synced, header.body_bytes, harms[harm]);
@@ -285,7 +285,7 @@ static void add_batch(struct killed_log *log) {
     if (harm == 2) memset(batch, 0, HEADER + header.body_bytes);
     log->end = wal_align(log->end + HEADER + header.body_bytes);
 
-    if (log->damaged) log->synced_beyond = log->synced;
+    if (log->damaged && harm == 0) log->synced_beyond = log->synced;
     log->damaged |= harm != 0;
     if (log->damaged) return;
     log->records += !marker;
@@ -323,6 +323,15 @@ static void expect_corruption(struct fixture *f, const struct killed_log *log, e
                        (uintmax_t)(log->stop - segment_of(log->stop)));
     assert_holds(2, strncmp(f->error.message, expected, (size_t)len) == 0,
                  "the message is \"%s\", expected \"%s...\"", f->error.message, expected);
+    for (size_t i = 0; i < log->segments; i++) {
+        uint8_t bytes[SEGMENT];
+        segment_path(f, log->base + i * SEGMENT, path);
+        FILE *file = fopen(path, "rb");
+        size_t read = file ? fread(bytes, 1, SEGMENT, file) : 0;
+        if (file) fclose(file);
+        assert_holds(2, read == SEGMENT && memcmp(bytes, log->bytes + i * SEGMENT, SEGMENT) == 0,
+                     "the log is corrupt, but recovery has changed its files");
+    }
 }
 
 static void expect_cut_and_durable(struct fixture *f, struct killed_log *log) {

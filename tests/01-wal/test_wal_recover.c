@@ -7,6 +7,7 @@
 #include "env_fault.h"
 #include "log_fixture.h"
 #include "mem.h"
+#include "property.h"
 #include "wal_format.h"
 
 /* ---- a batch, or anything else -------------------------------------------------------------- */
@@ -135,7 +136,7 @@ static void three_batches(struct fixture *f) {
     close_wal(f);
 }
 
-TEST("3.3", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_offset) {
+TEST("3.4", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_offset) {
     struct fixture f;
     three_batches(&f);
     flip_byte(&f, 0, 568 + WAL_BATCH_HEADER_BYTES + WAL_RECORD_HEADER_BYTES + 2);
@@ -143,7 +144,7 @@ TEST("3.3", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_
     teardown(&f);
 }
 
-TEST("3.3", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
+TEST("3.4", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -158,7 +159,7 @@ TEST("3.3", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
     teardown(&f);
 }
 
-TEST("3.3", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corruption) {
+TEST("3.4", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corruption) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -172,7 +173,7 @@ TEST("3.3", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corru
 
 /* ---- what was replayed ---------------------------------------------------------------------- */
 
-TEST("3.4", 1, records_that_were_synced_are_replayed_in_order_at_their_positions) {
+TEST("3.3", 1, records_that_were_synced_are_replayed_in_order_at_their_positions) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -189,7 +190,7 @@ TEST("3.4", 1, records_that_were_synced_are_replayed_in_order_at_their_positions
     teardown(&f);
 }
 
-TEST("3.4", 4, log_goes_on_where_it_ended_in_any_segment) {
+TEST("3.3", 4, log_goes_on_where_it_ended_in_any_segment) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -239,7 +240,7 @@ static void append_and_be_killed(struct fixture *f, struct env *faulty, const ch
     env_fault_clear(faulty);
 }
 
-TEST("3.4", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_after) {
+TEST("3.3", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_after) {
     struct fixture f;
     setup(&f);
     struct env *real = f.env;
@@ -261,7 +262,7 @@ TEST("3.4", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_aft
     teardown(&f);
 }
 
-TEST("3.4", 0, record_larger_than_a_segment_gets_one_of_its_own_size) {
+TEST("3.3", 0, record_larger_than_a_segment_gets_one_of_its_own_size) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -399,6 +400,61 @@ TEST("3.5", 4, crash_while_the_tail_is_cut_leaves_no_gap_between_segments) {
     assert_true(at > 4);
 }
 
+static int count_segments(struct fixture *f) {
+    int count = 0;
+    for (uint64_t i = 0; i < 4; i++) {
+        char path[600];
+        segment_path(f, i * FIXTURE_SEGMENT_BYTES, path);
+        count += env_file_exists(f->env, path);
+    }
+    return count;
+}
+
+/* A disk may store unsynced changes of a directory in any order, so two of them can leave a gap.
+ * The faulty disk keeps their order, so this counts them. */
+TEST("3.5", 4, each_removal_of_a_segment_is_durable_before_the_next) {
+    bool crashed = true;
+    for (uint64_t at = 0; crashed; at++) {
+        struct fixture f;
+        setup(&f);
+        struct env *real = f.env;
+        log_init_null(env_log(real));
+        tear_the_second_of_four_segments(&f);
+        f.env = env_fault_new(real, 1);
+        env_fault_arm(f.env, FAULT_CRASH, at);
+        crashed = open_wal(&f) != STATUS_OK;
+        if (!crashed) close_wal(&f);
+        env_fault_clear(f.env);
+        int left = count_segments(&f);
+        env_fault_power_loss(f.env, LOSE_ALL_UNSYNCED);
+        int undone = count_segments(&f) - left;
+        if (undone > 1)
+            fail_msg("%d segments were removed without a sync of the directory between them; a "
+                     "power failure could keep only the older removal, and leave a gap",
+                     undone);
+        env_fault_free(f.env);
+        f.env = real;
+        teardown(&f);
+    }
+}
+
+EXHAUSTIVE_TEST("3.5", 4, log_does_not_open_if_its_tail_cannot_be_zeroed_or_synced) {
+    bool write_fails = draw_bool();
+    struct fixture f;
+    three_batches(&f);
+    struct env *real = f.env;
+    log_init_null(env_log(real));
+    flip_byte(&f, 0, 624 + WAL_BATCH_HEADER_BYTES);
+    f.env = env_fault_new(real, 1);
+    note("the last batch is torn, and the next %s fails", write_fails ? "write" : "sync");
+    env_fault_arm(f.env, write_fails ? FAULT_WRITE_ERROR : FAULT_SYNC_ERROR, 0);
+    assert_holds(4, open_wal(&f) == STATUS_IO, "the %s failed, but wal_open did not return IO",
+                 write_fails ? "truncation" : "sync");
+    env_fault_free(f.env);
+    f.env = real;
+    teardown(&f);
+}
+
 /* Writes a batch with one record by hand, as a crash could have left it. */
 static uint64_t craft_batch(const struct fixture *f, uint64_t offset, uint64_t sequence,
                             uint64_t synced, const char *payload) {
@@ -436,6 +492,22 @@ static uint64_t one_batch(struct fixture *f) {
     uint64_t end = wal_end(f->wal);
     close_wal(f);
     return end;
+}
+
+TEST("3.4", 2, search_goes_on_past_valid_and_invalid_batches) {
+    struct fixture f;
+    setup(&f);
+    uint64_t second = one_batch(&f);
+    uint64_t third = craft_batch(&f, second, 2, second, "damaged");
+    uint64_t fourth = craft_batch(&f, third, 3, second, "synced together with the second");
+    uint64_t fifth = craft_batch(&f, fourth, 4, second, "damaged too");
+    craft_batch(&f, fifth, 5, fifth, "written after that sync");
+    flip_byte(&f, 0, second + WAL_BATCH_HEADER_BYTES);
+    flip_byte(&f, 0, fourth + WAL_BATCH_HEADER_BYTES);
+    if (open_wal(&f) != STATUS_CORRUPT)
+        fail_msg("batches 2 and 4 are damaged, and only batch 5 shows that they were synced; the "
+                 "log was not reported as corrupt");
+    teardown(&f);
 }
 
 TEST("3.5", 4, batch_that_does_not_follow_on_is_not_replayed) {

@@ -241,7 +241,7 @@ static void add(struct box *box, struct value *stored, struct slice amount) {
     check_effect(box, fits, stored);
 }
 
-RANDOM_TEST("1.4", 5, the_commands_of_the_worked_trace_take_the_paths_that_the_lesson_shows) {
+RANDOM_TEST("1.3", 5, the_commands_of_the_worked_trace_take_the_paths_that_the_lesson_shows) {
     struct box box;
     struct value stored = {0};
     start_counting(&box, 0);
@@ -268,7 +268,7 @@ static struct value draw_value(void) {
     return number;
 }
 
-PROPERTY_TEST("1.4", 0, cas_and_add_do_what_they_would_do_to_a_variable, 80) {
+PROPERTY_TEST("1.3", 0, cas_and_add_do_what_they_would_do_to_a_variable, 80) {
     struct box box;
     struct value stored = {0};
     bool blocks = draw_chance(10);

@@ -1,11 +1,10 @@
-/* test_closed_model.c - closed timestamps, follower reads and timeouts, on generated inputs. */
+/* test_closed_model.c - closed timestamps and follower reads, on generated inputs. */
 #include <inttypes.h>
 
 #include "closed_core.h"
 #include "env.h"
 #include "mem.h"
 #include "property.h"
-#include "timeout_core.h"
 
 enum { NODES_MAX = 5, CALLS_MAX = 20 };
 
@@ -97,65 +96,4 @@ PROPERTY_TEST("2.3", 4, among_any_members_a_nearest_live_one_is_chosen, 1500) {
     assert_holds(4, chosen == example, "nearest_replica returns %" PRIu64 " instead of %" PRIu64,
                  chosen, example);
     node_directory_deinit(&directory);
-}
-
-/* A promise that was withdrawn. The last reply may have carried it just before that. */
-struct promise {
-    uint32_t extension_ms;
-    uint64_t end_ns;
-};
-
-static void check_promise(const struct timeout_change *change, struct promise promise) {
-    assert_holds(6, change->current.timeout_ms >= promise.extension_ms,
-                 "timeout_ms is %u, but a promise of %u runs until %" PRIu64,
-                 change->current.timeout_ms, promise.extension_ms, promise.end_ns);
-    if (promise.extension_ms > change->current.promised_ms)
-        assert_holds(6, change->promises_end_ns >= promise.end_ns,
-                     "promises_end_ns is %" PRIu64 ", but a promise of %u runs until %" PRIu64,
-                     change->promises_end_ns, promise.extension_ms, promise.end_ns);
-}
-
-static void check_advance(struct raft_extension before, struct raft_extension current,
-                          uint32_t target_ms, uint32_t durable_ms) {
-    assert_holds(5, current.promised_ms <= before.promised_ms || current.promised_ms <= durable_ms,
-                 "promised_ms has risen to %u, which is not durable", current.promised_ms);
-    assert_holds(5, current.promised_ms <= target_ms && target_ms <= current.timeout_ms,
-                 "promised_ms is %u and timeout_ms is %u, but promising less and waiting longer "
-                 "are safe at once",
-                 current.promised_ms, current.timeout_ms);
-    if (durable_ms >= target_ms) assert_model(5, target_ms, current.promised_ms);
-}
-
-PROPERTY_TEST("2.4", 6, any_changes_of_the_timeout_keep_every_promise_and_arrive, 1500) {
-    static const uint32_t targets_ms[] = {0, 750, 100, 751, 5000, 60000, UINT32_MAX / 2};
-    const uint64_t base_ns = 250 * NS_PER_MS;
-    struct timeout_change change = {.base_ns = base_ns};
-    struct promise withdrawn[CALLS_MAX];
-    size_t count = 0;
-    uint64_t now_ns = draw_u64(0, INT64_MAX / 2), settled_ns = 0;
-    uint32_t stored_ms = 0, target_ms = 0;
-    note("base_ns = %" PRIu64, base_ns);
-    for (size_t i = 0; draw_more(i, CALLS_MAX); i++) {
-        struct raft_extension before = change.current;
-        now_ns = draw_time(now_ns, count > 0 ? withdrawn[draw_below(count)].end_ns : 0, NS_PER_S);
-        if (draw_bool()) change.target_ms = target_ms = draw_from(targets_ms);
-        if (!draw_chance(30)) stored_ms = before.timeout_ms;
-        uint32_t durable_ms = stored_ms == before.timeout_ms ? stored_ms : 0;
-        note("target_ms = %u; timeout_change_advance(&change, %u, %" PRIu64 ")", target_ms,
-             durable_ms, now_ns);
-        timeout_change_advance(&change, durable_ms, now_ns);
-        check_advance(before, change.current, target_ms, durable_ms);
-        if (change.current.promised_ms < before.promised_ms) {
-            withdrawn[count++] = (struct promise){
-                before.promised_ms, now_ns + base_ns + before.promised_ms * NS_PER_MS};
-            /* Waiting for the whole old timeout is allowed. */
-            uint64_t end_ns = now_ns + base_ns + before.timeout_ms * NS_PER_MS;
-            if (end_ns > settled_ns) settled_ns = end_ns;
-        }
-        for (size_t k = 0; k < count; k++)
-            if (now_ns < withdrawn[k].end_ns) check_promise(&change, withdrawn[k]);
-        if (now_ns >= settled_ns) assert_model(6, target_ms, change.current.timeout_ms);
-        assert_model(0, target_ms, change.target_ms);
-        assert_model(0, base_ns, change.base_ns);
-    }
 }
