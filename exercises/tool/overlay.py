@@ -305,13 +305,20 @@ def compile_command(layer):
     return [word for word in remembered(f"obj/{layer}/.flags") if word != "-Werror"] + remembered("lists/learner")
 
 
-def compiles(chapter, text):
-    """Whether this text would compile as one of the learner's files."""
+def first_error(chapter, text):
+    """The compiler's first complaint about this text as one of the learner's files, or "" if it would compile."""
     with tempfile.TemporaryDirectory() as folder:
         for header in glob.glob(f"{chapter.learner}/*.h"):  # they come before the reference's
             shutil.copy(header, folder)
         write(f"{folder}/file.c", text)
-        return run([*compile_command(chapter.source), "-fsyntax-only", f"{folder}/file.c"]).returncode == 0
+        done = run(["env", "LC_ALL=C", *compile_command(chapter.source), "-fdiagnostics-color=never", "-fsyntax-only",
+                    f"{folder}/file.c"])
+    if done.returncode == 0:
+        return ""
+    error = re.search(r":\d+: (?:fatal )?error: (.*?)(?: \[-W.*)?$", done.stdout, re.M)
+    if not error:
+        raise Trouble(f"your files could not be checked, because the compiler failed:\n{shortened(done.stdout)}")
+    return error[1]
 
 
 def shortened(text, most=40):

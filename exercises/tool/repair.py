@@ -1,7 +1,7 @@
 """Makes a learner's merged file compile against today's headers. Text in, text out.
 
-Code that has passed its tests compiled at that time. If it no longer does, the release is the cause, and the
-reference's code may take its place. Any other code may have a typing error, and is never replaced.
+The caller's `Compiler` decides which errors are the release's fault. Code with such an error gives way to the
+reference's. Code with any other error stays as it is.
 """
 from __future__ import annotations
 
@@ -9,13 +9,19 @@ import re
 from typing import Callable, Collection, Mapping, NamedTuple
 
 import cfile
+import graft
 import merge
+
+
+class Compiler(NamedTuple):
+    first_error: Callable[[str], str]  # of a text; "" if it compiles
+    blames_release: Callable[[str, str], bool]  # for an error in a function, or outside all if the name is ""
 
 
 class Repaired(NamedTuple):
     text: str
-    replaced: list[str]  # by the reference's functions
-    removed: list[str]  # functions that the reference lacks
+    errors: dict[str, str]  # of the functions that are now the reference's, or gone if it lacks them
+    dropped: list[str]  # the learner's directives and declarations that are gone
 
 
 def renamed(text: str, names: Mapping[str, str]) -> str:
@@ -29,6 +35,27 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
     members = "".join(rf"{re.escape(name)}\b|" for name in names if not name.isidentifier())  # such as table->id
     token, defined = re.compile(rf"{cfile.NOISE.pattern}|{members}\w+", cfile.NOISE.flags), cfile.functions(text)
     return token.sub(rename, text)
+
+
+def clashes(text: str, laid: str, newer: str) -> dict[str, str]:
+    """A new name for each helper of the learner's whose name the release has given to a different function."""
+    mine, today, names = cfile.functions(text), cfile.functions(newer), {}
+    for name in helpers(text, laid):
+        if name in today and mine[name].text.split() != today[name].text.split():
+            names[name] = f"my_{name}"
+            while re.search(rf"\b{names[name]}\b", text):
+                names[name] = f"my_{names[name]}"
+    return names
+
+
+def without_clashes(text: str, names: Mapping[str, str]) -> str:
+    """Renames these functions. If a member has the same name, only definitions and calls are renamed."""
+    for name, new_name in names.items():
+        code = cfile.blank_noise(text)
+        suffix = r"(?=\s*\()" if re.search(rf"(\.|->){name}\b", code) else r"\b"
+        for word in reversed(list(re.finditer(rf"(?<![.\w])(?<!->){name}{suffix}", code))):
+            text = text[:word.start()] + new_name + text[word.end():]
+    return text
 
 
 def helpers(text: str, reference: str) -> list[str]:
@@ -67,16 +94,41 @@ def with_only(text: str, reference: str, kept: Collection[str]) -> str:
     return without(text, unreachable(text, reference, kept))
 
 
-def repair(text: str, reference: str, proven: Collection[str], compiles: Callable[[str], bool]) -> Repaired | None:
-    """Replaces each function of `proven` that does not compile together with its helpers. One that the reference lacks
-    is removed. Returns None if the error lies outside all functions."""
+def with_sound_declarations(text: str, reference: str, compiler: Compiler) -> tuple[str, list[str]]:
+    """The reference's file with the learner's functions, and those of their declarations that compile in it.
+    Also returns the others."""
+    def build(allowed: Collection[str]) -> str:
+        own = graft.joined([item for item in graft.items(text) if item.is_function or item.key in allowed])
+        return graft.graft(own, "", reference, lambda mine, *_: mine.text)
+
+    given = {item.key: cfile.without_comments(item.text).split() for item in graft.items(reference)}
+    kept: list[str] = []
+    dropped = []
+    for item in graft.items(text):
+        if not item.is_function and cfile.without_comments(item.text).split() != given.get(item.key):
+            if compiler.first_error(with_only(build([*kept, item.key]), reference, [])):
+                dropped.append(item.key)
+            else:
+                kept.append(item.key)
+    return build(kept), dropped
+
+
+def repair(text: str, reference: str, compiler: Compiler) -> Repaired:
+    """Replaces each function that the release keeps from compiling together with its helpers. One that the reference
+    lacks is removed."""
+    dropped: list[str] = []
+    if error := compiler.first_error(with_only(text, reference, [])):
+        if not compiler.blames_release("", error):
+            return Repaired(text, {}, [])
+        rebuilt, dropped = with_sound_declarations(text, reference, compiler)
+        if compiler.first_error(with_only(rebuilt, reference, [])):
+            return Repaired(text, {}, [])
+        text = rebuilt
+    dropped_names = {f"'{word}'" for key in dropped for word in re.findall(r"\w+", key)}
     units = [*own_functions(text, reference), *unreachable(text, reference)]
-    suspects = [name for name in units if name in proven]
-    if compiles(with_only(text, reference, suspects)):
-        return Repaired(text, [], [])
-    if not compiles(with_only(text, reference, [])):
-        return None
-    broken = [name for name in suspects if not compiles(with_only(text, reference, [name]))]
-    result = with_only(text, reference, [name for name in units if name not in broken])
-    return Repaired(result, [name for name in broken if name in cfile.functions(reference)],
-                    [name for name in cfile.functions(text) if name not in cfile.functions(result)])
+    errors = {name: compiler.first_error(with_only(text, reference, [name])) for name in units}
+    broken = {name: error for name, error in errors.items()
+              if error and (any(word in error for word in dropped_names) or compiler.blames_release(name, error))}
+    if broken:
+        text = with_only(text, reference, [name for name in units if name not in broken])
+    return Repaired(text, broken, dropped)

@@ -1,18 +1,21 @@
 """`make update`: merges today's exercise into a learner's files, and repairs what no longer compiles.
 
-Every file that it changes is kept as a copy, and every lesson that had passed stays passed.
+Every file that it changes is kept as a copy, and every lesson that had passed stays passed. Afterwards the only
+compiler errors are the learner's own.
 """
 from __future__ import annotations
 
 import os
+import re
 from typing import Collection
 
+import blame
 import cfile
 import cut
 import learner
 import repair
 from chapter import Chapter, Trouble, read, write
-from overlay import compiles
+from overlay import first_error
 
 INDENT = " " * 11
 
@@ -40,67 +43,110 @@ def rename_in(chapter: Chapter, file: str) -> None:
     text = repair.renamed(read(path), chapter.new_names(file))
     if text != read(path):
         kept = learner.rewrite(chapter, file, text)
-        if passed:
-            learner.mark_passed(chapter, passed, chapter.steps)
+        learner.carry_passes(chapter, passed)
         print(f"  renamed  {path} now uses today's names; yours is kept in {kept}")
 
 
-def replaced_whole(chapter: Chapter, file: str, proven: set[str]) -> repair.Repaired | None:
-    """The skeleton, with the reference's functions for those that are written. None if some have not passed."""
-    text, reference, passed = read(f"{chapter.learner}/{file}"), chapter.reference(file), learner.passed_steps(chapter)
-    own = repair.own_functions(text, reference)
-    if not passed or not proven >= {*own, *repair.unreachable(text, reference)}:
-        return None
-    result = cut.as_laid(chapter, file)
-    written = {name for name, function in cfile.functions(text).items() if not function.is_stub}
-    for name, step in cut.holes_in(result).items():
-        if name in written or step in passed:
-            result = cfile.splice(result, name, cfile.find(reference, name, file).text, file)
-    return repair.Repaired(result, own, repair.helpers(text, reference))
+def protected_steps(chapter: Chapter) -> set[int]:
+    """Those that must not get a TODO, because they have passed, or a step that needs them has."""
+    return {step for passed in learner.passed_steps(chapter) for step in (passed, *chapter.needs(passed))}
 
 
-def record_repair(chapter: Chapter, file: str, replaced: Collection[str], passed: list[int]) -> None:
-    """The replaced functions no longer count as the learner's, but their lessons stay finished and passed."""
+def compiler_for(chapter: Chapter, file: str, proven: Collection[str], lost: Collection[str]) -> repair.Compiler:
+    """`lost` are the functions of the files that were set aside. A call of one would compile, but not link."""
+    def error_in(text: str) -> str:
+        code = cfile.blank_noise(" ".join(each.text for each in cfile.functions(text).values()))
+        missing = sorted(set(lost).intersection(re.findall(r"\w+", code)))
+        return first_error(chapter, text) or (f"{missing[0]} is gone" if missing else "")
+
+    def blames_release(function: str, error: str) -> bool:
+        is_proven = function in proven if function else bool(learner.passed_steps(chapter))
+        return is_proven or (learner.awaits_update(chapter) and not blame.is_learners(error, file))
+
+    return repair.Compiler(error_in, blames_release)
+
+
+def set_aside_added_files(chapter: Chapter) -> set[str]:
+    """Removes the files that the learner has added and that the release has broken: sources, and copies of the
+    chapter's headers. Returns the functions that only they defined."""
+    lost: set[str] = set()
+    added = {file: path for file, path in learner.sources_of(chapter).items() if file not in cut.files(chapter)}
+    for file in sorted(added, key=lambda name: name.endswith(".c")):
+        is_copy = os.path.exists(chapter.path(file))
+        if file.endswith(".c"):
+            texts = [read(added[file])]
+        else:
+            texts = [chapter.reference(each) for each in chapter.files if is_copy]
+        error = next(filter(None, (first_error(chapter, text) for text in texts)), "")
+        if error and compiler_for(chapter, file, (), ()).blames_release("", error):
+            passed = learner.passed_steps(chapter)
+            if not is_copy:
+                lost |= {name for name, each in cfile.functions(texts[0]).items() if not each.is_static}
+            kept = learner.keep(chapter, file)
+            os.remove(added[file])
+            learner.carry_passes(chapter, passed)
+            print(f"  removed  {added[file]}, which does not compile with this release; it is kept in {kept}\n"
+                  f"{INDENT}{error}")
+        elif error:
+            report_broken(chapter, file)
+    return lost
+
+
+def record_provided(chapter: Chapter, file: str, provided: Collection[str], protected: Collection[int]) -> None:
+    """These functions no longer count as the learner's, but the protected lessons among theirs stay finished."""
     laid, marks = cut.as_laid(chapter, file), learner.load_marks(chapter)
-    steps = {step for name, step in cut.holes_in(laid).items() if name in replaced}
-    for name in replaced:
-        laid = cfile.splice(laid, name, cfile.find(chapter.reference(file), name, file).text, file)
+    steps = {step for name, step in cut.holes_in(laid).items() if name in provided and step in protected}
+    for name in provided:
+        if name in cfile.functions(laid):
+            laid = cfile.splice(laid, name, cfile.find(chapter.reference(file), name, file).text, file)
     write(cut.base_path(chapter, file), laid)
-    if passed:
+    if steps:
         learner.save_marks(chapter, {**marks, "repaired": sorted({*marks.get("repaired", []), *steps})})
-        learner.mark_passed(chapter, passed, chapter.steps)
 
 
 def report_broken(chapter: Chapter, file: str) -> None:
-    print(f"  broken   {chapter.learner}/{file} does not compile. Code that has not passed is left as you wrote it.\n"
-          f"{INDENT}make grade CH={chapter.number} shows the errors.")
-    for hole in cut.retired_holes(chapter):
-        if hole.file == file and hole.step not in learner.passed_steps(chapter):
-            print(f"{INDENT}To write {chapter.in_words(hole.step)} as it is today, replace the body of {hole.function} "
-                  f'with TODO("{hole.step}", ""); and update again.')
+    print(f"  broken   {chapter.learner}/{file} does not compile. The error seems to be your own, so that code stays.\n"
+          f"{INDENT}make grade CH={chapter.number} shows it. Correct it, and update again.")
 
 
-def repair_file(chapter: Chapter, file: str, proven: set[str]) -> None:
-    """Where code that had passed no longer compiles, the reference's takes its place."""
-    path, passed = f"{chapter.learner}/{file}", learner.passed_steps(chapter)
+def apply_repair(chapter: Chapter, file: str, result: repair.Repaired) -> None:
+    """A replaced function of a lesson that has not passed is reopened, if the lesson still asks for it."""
+    path, text = f"{chapter.learner}/{file}", result.text
+    passed, protected = learner.passed_steps(chapter), protected_steps(chapter)
+    removed = [name for name in cfile.functions(read(path)) if name not in cfile.functions(text)]
+    reopened = [hole for hole in chapter.holes
+                if hole.file == file and hole.function in result.errors and hole.step not in protected]
+    for hole in reopened:
+        text = cfile.empty(text, hole.function, hole.step, hole.task, file)
+    provided = [name for name in result.errors if name not in {*removed, *(hole.function for hole in reopened)}]
+    kept = learner.rewrite(chapter, file, text)
+    record_provided(chapter, file, provided, protected)
+    learner.carry_passes(chapter, passed)
+
+    print(f"  repaired {path}, which did not compile with this release; yours is kept in {kept}")
+    lines = [f"{name}: {error}" for name, error in result.errors.items()]
+    for words, names in ("the reference's code replaces", provided), ("removed:", removed + result.dropped):
+        if names:
+            lines.append(f"{words} {', '.join(names)}")
+    lines += [f"{hole.function} is a TODO again; see {chapter.lesson(hole.step)}" for hole in reopened]
+    if passed:
+        lines.append(f"your passes stay: {chapter.in_words(*passed)}")
+    for line in lines:
+        print(INDENT + line)
+
+
+def repair_file(chapter: Chapter, file: str, compiler: repair.Compiler) -> bool:
+    """Returns whether it compiles afterwards."""
+    path = f"{chapter.learner}/{file}"
     text, reference = read(path), chapter.reference(file)
-    if text == cut.as_laid(chapter, file) or compiles(chapter, text):
-        return
-    if not compiles(chapter, reference):
-        raise Trouble(f"{path} could not be checked, because the reference's {file} does not compile either")
-    result = (repair.repair(text, reference, proven, lambda variant: compiles(chapter, variant))
-              or replaced_whole(chapter, file, proven))
-    if result and result.text != text:
-        kept = learner.rewrite(chapter, file, result.text)
-        record_repair(chapter, file, result.replaced, passed)
-        print(f"  repaired {path}, which no longer compiled with this release; yours is kept in {kept}")
-        for words, names in ("the reference's code replaces", result.replaced), ("removed:", result.removed):
-            if names:
-                print(f"{INDENT}{words} {', '.join(names)}")
-        if passed:
-            print(f"{INDENT}your passes stay: {chapter.in_words(*passed)}")
-    if not compiles(chapter, read(path)):
-        report_broken(chapter, file)
+    if text == cut.as_laid(chapter, file) or not compiler.first_error(text):
+        return True
+    if error := first_error(chapter, reference):
+        raise Trouble(f"{path} could not be checked, because the reference's {file} does not compile either: {error}")
+    result = repair.repair(text, reference, compiler)
+    if result.text != text:
+        apply_repair(chapter, file, result)
+    return not compiler.first_error(read(path))
 
 
 def describe_cut(chapter: Chapter) -> None:
@@ -119,9 +165,9 @@ def describe_cut(chapter: Chapter) -> None:
                   f"make solution CH={chapter.number} LESSON={step} shows the reference's.")
 
 
-def update(chapter: Chapter) -> None:
-    chapter.started()
-    conflicts, finished = [], learner.finished_steps(chapter)
+def migrate(chapter: Chapter, lost: Collection[str], lists_current: bool) -> list[str]:
+    """Merges and repairs each file once. Returns those that still do not compile."""
+    finished, broken = learner.finished_steps(chapter), []
     proven = {file: proven_functions(chapter, file) for file in cut.files(chapter)}
     for file in proven:
         mine, base = f"{chapter.learner}/{file}", cut.base_path(chapter, file)
@@ -131,16 +177,28 @@ def update(chapter: Chapter) -> None:
         elif not os.path.exists(base):
             write(base, chapter.skeleton(file))
             print(f"  created  {mine}")
-        elif not learner.is_outdated(chapter, file, finished):
+        elif learner.is_outdated(chapter, file, finished):
+            learner.update_file(chapter, file, finished)
+        elif lists_current:
             print(f"  current  {mine}")
-        elif learner.update_file(chapter, file, finished):
-            conflicts.append(mine)
-    if conflicts:
-        raise Trouble(learner.CONFLICT + ", ".join(conflicts))
     for file in proven:
         try:
             rename_in(chapter, file)
-            repair_file(chapter, file, proven[file])
+            if not repair_file(chapter, file, compiler_for(chapter, file, proven[file], lost)):
+                broken.append(file)
         except cfile.NotFound:  # in the middle of an edit
-            report_broken(chapter, file)
+            broken.append(file)
+    return broken
+
+
+def update(chapter: Chapter) -> None:
+    chapter.started()
+    lost, finished = set_aside_added_files(chapter), learner.finished_steps(chapter)
+    broken = migrate(chapter, lost, lists_current=True)
+    if finished - learner.finished_steps(chapter):  # a reopened lesson asks for today's functions
+        broken = migrate(chapter, lost, lists_current=False)
+    for file in broken:
+        report_broken(chapter, file)
+    if not broken:
+        learner.record_release(chapter)
     describe_cut(chapter)
