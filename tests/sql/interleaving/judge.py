@@ -1,0 +1,107 @@
+"""Gives a schedule its verdict, and shrinks one that shows a fault."""
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from answers import Answer
+from cairntest.processes import SLOW
+from interleaving import allowed, comparison, invariants, migrations
+from interleaving.history import History, show_answer, show_call
+from interleaving.invariants import Finding
+from interleaving.player import Pace, Player
+from seeded import shorten
+
+USUAL = Pace(gap_s=0.015, hang_s=30 * SLOW)
+CAREFUL = Pace(gap_s=0.2, hang_s=30 * SLOW)
+SHRINKING = Pace(gap_s=0.015, hang_s=4 * SLOW)
+CONFIRMATIONS = 2
+
+
+class Verdict(NamedTuple):
+    finding: Finding | None
+    reasons: list[str]  # of the allowed differences
+    history: History
+    their_history: History | None = None
+
+    @property
+    def kind(self):
+        return self.finding and self.finding.kind
+
+    def describe(self, schedule):
+        lines = [self.finding.kind, f"  {self.finding.detail}"] if self.finding else ["no fault"]
+        lines += [f"  {reason}" for reason in self.reasons] + [f"    {statement};" for statement in schedule.setup]
+        for name, history in ("Cairn", self.history), ("PostgreSQL", self.their_history):
+            if history:
+                lines += [f"  {name}:", *(f"  {show_call(call)}" for call in history.calls)]
+        return "\n".join(lines)
+
+
+def finding_of(difference):
+    ours, theirs = ("answers" if isinstance(state, Answer) else state for state in (difference.ours, difference.theirs))
+    verb = re.match(r"\w+", difference.step.text)[0]
+    order = ", in Cairn's order" if difference.is_replay else ""
+    detail = f"step {difference.call.sent}: Cairn {show_answer(difference.ours)}; " \
+             f"PostgreSQL {show_answer(difference.theirs)}"
+    return Finding(f"{verb}: Cairn {ours}, PostgreSQL {theirs}{order}", detail, is_certain=False)
+
+
+class Judge:
+    def __init__(self, cluster, database):
+        self.cairn = Player([node.port for node in cluster.nodes], database, cluster)
+
+    def judge(self, schedule, pace):
+        history = self.cairn.play(schedule, pace)
+        if not history.hung:
+            return self.examine(schedule, history, pace)
+        return Verdict(Finding("a statement hangs", f"step {history.hung.sent}"), [], history)
+
+    def recurs(self, schedule, verdict):
+        return all(self.judge(schedule, CAREFUL).kind == verdict.kind for _ in range(CONFIRMATIONS))
+
+
+class MigrationJudge(Judge):
+    def examine(self, schedule, history, pace):
+        faults = "; ".join(migrations.audit(history, self.cairn.observer.query(migrations.CONTENTS).rows))
+        return Verdict(Finding("a migration loses a write, or fails", faults) if faults else None, [], history)
+
+    def shrink(self, schedule, verdict):
+        """A part of a migration may lose rows by right."""
+        return schedule, verdict
+
+
+class ComparingJudge(Judge):
+    def __init__(self, cluster, database, postgres):
+        super().__init__(cluster, database)
+        self.postgres = Player([postgres.port], database)
+
+    def examine(self, schedule, history, pace):
+        violation = invariants.first_violation(self.cairn, schedule.tables)
+        return Verdict(violation, [], history) if violation else self.compare(schedule, history, pace)
+
+    def compare(self, schedule, history, pace):
+        reasons = []
+        for play, columns in (comparison.follow, None), (comparison.replay, comparison.FIRST_COLUMNS):
+            self.postgres.begin(schedule, pace)
+            difference, finding = play(self.postgres, history), None
+            if difference and (reason := allowed.reason_for(difference)):
+                reasons.append(reason)
+                continue
+            if difference:
+                finding = finding_of(difference)
+            elif play is comparison.follow and any(call.step.is_slow for call in history.calls):
+                continue
+            elif tables := comparison.differing_tables(self.postgres, history, columns):
+                ours, theirs = (show_answer(each.contents[tables[0]]) for each in (history, self.postgres.history))
+                finding = Finding("the final rows differ", f"{tables[0]}: Cairn {ours}; PostgreSQL {theirs}", False)
+            return Verdict(finding, reasons, history, self.postgres.history)
+        return Verdict(None, reasons, history, self.postgres.history)
+
+    def shrink(self, schedule, verdict):
+        """(a schedule with as few steps as still show the fault, its verdict)."""
+        def still_fails(steps):
+            return self.judge(schedule._replace(steps=steps), SHRINKING).kind == verdict.kind
+
+        shorter = schedule._replace(steps=shorten(schedule.steps, still_fails))
+        again = self.judge(shorter, CAREFUL)
+        return (shorter, again) if again.kind == verdict.kind else (schedule, verdict)
