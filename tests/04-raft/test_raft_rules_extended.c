@@ -279,7 +279,9 @@ PROPERTY_TEST("7", 2, any_snapshot_is_installed_unless_the_log_has_its_last_entr
                                     .log_index = draw_u64(expected->commit + 1, node.last + 2)};
     snapshot.log_term =
         term_at(&node, snapshot.log_index < node.last ? snapshot.log_index : node.last);
-    if (snapshot.log_term == 0 || draw_chance(30)) snapshot.log_term = expected->term;
+    bool may_differ = term_at(&node, node.last) != expected->term; /* else it is the leader's log */
+    if (snapshot.log_term == 0 || (draw_chance(30) && may_differ))
+        snapshot.log_term = expected->term;
     if (draw_chance(25)) {
         expected->install = node.raft->install =
             (struct raft_install){node.last + 5, expected->term};
