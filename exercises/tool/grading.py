@@ -11,6 +11,7 @@ from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
 import descriptions
+import headers
 import layout
 from chapter import BUILD, DEBUGGER, LEARNERS, ROOT, read, write
 from overlay import CORES, plain_environment
@@ -415,7 +416,7 @@ def run_all(tests, stop_at_red=False, workers=None, done=None, keep=False, on_ha
 # ---- why a test is red ---------------------------------------------------------------------------
 
 def header_of(test):
-    """The header that the test is about: the first that its file includes."""
+    """The header that numbers the test's invariants: the first that its file includes."""
     match = re.search(r'^#include "(\w+\.h)"', read(test.place.split(":")[0]), re.M)
     found = [path for path in layout.find(match[1]) if path.startswith("chapters/")] if match else []
     return found[0] if found else None
@@ -466,7 +467,8 @@ def explain(test):
     seed = f" SEED={test.seed}" if test.seed != 1 else ""
     lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.label}{seed}"])
     lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.label}{seed}"])
-    pages = [page for page in (chapter.lesson(test.step), header_of(test)) if page and os.path.exists(page)]
+    header = headers.to_read(chapter, test.place.split(":")[0], test.order, test.todo and test.todo.function)
+    pages = [page for page in (chapter.lesson(test.step), header) if page and os.path.exists(page)]
     lines += labelled("read", [", ".join(pages)])
     lines += labelled("stuck", [f"make hint CH={chapter.number} LESSON={test.step}"])
     return lines
