@@ -165,7 +165,7 @@ TEST("1.2", 4, a_commit_whose_abort_is_on_record_stays_aborted) {
 
 /* ---- occ_validate ---------------------------------------------------------------------------- */
 
-TEST("1.3", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
+TEST("1.4", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_open((struct node_options){0});
     somebody_writes("alice", "on");
     somebody_writes("bob", "on");
@@ -179,7 +179,7 @@ TEST("1.3", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_close();
 }
 
-TEST("1.3", 4, a_duplicate_of_a_commit_is_not_validated_again) {
+TEST("1.4", 4, a_duplicate_of_a_commit_is_not_validated_again) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage),
                         .reads = "alice",
@@ -194,7 +194,7 @@ TEST("1.3", 4, a_duplicate_of_a_commit_is_not_validated_again) {
     stage_close();
 }
 
-TEST("1.3", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
+TEST("1.4", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
     stage_open((struct node_options){0});
     somebody_writes("bob", "on");
     struct txn *alice = alice_goes_home();
@@ -206,7 +206,7 @@ TEST("1.3", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
     stage_close();
 }
 
-TEST("1.3", 2, a_key_that_was_absent_must_still_be_absent) {
+TEST("1.4", 2, a_key_that_was_absent_must_still_be_absent) {
     stage_open((struct node_options){0});
     struct txn *alice = alice_goes_home();
     somebody_writes("bob", "on");
@@ -215,7 +215,28 @@ TEST("1.3", 2, a_key_that_was_absent_must_still_be_absent) {
     stage_close();
 }
 
-TEST("1.3", 0, a_conflict_names_the_key_that_has_changed) {
+TEST("1.4", 2, a_key_that_appears_in_a_scanned_span_is_a_conflict) {
+    stage_open((struct node_options){0});
+    somebody_writes("bob", "on");
+    struct part part = scanner();
+    somebody_writes("carol", "on");
+    expect_answer(OUTCOME(CONFLICT), sends_commit(&part),
+                  "A commit has read the span [b, d). \"carol\" has been inserted there since");
+    stage_close();
+}
+
+TEST("1.4", 2, a_write_exactly_at_the_snapshot_is_no_conflict) {
+    stage_open((struct node_options){0});
+    struct part first = {.id = new_id(&stage), .writes = "bob", .value = "on"};
+    hlc_timestamp written = sends_commit(&first).timestamp;
+    struct part part = scanner();
+    part.read_timestamp = written;
+    expect_answer(OUTCOME(COMMITTED), sends_commit(&part),
+                  "A commit has read \"bob\" at the very timestamp of its newest version");
+    stage_close();
+}
+
+TEST("1.4", 0, a_conflict_names_the_key_that_has_changed) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage),
                         .reads = "bob",
@@ -232,7 +253,7 @@ TEST("1.3", 0, a_conflict_names_the_key_that_has_changed) {
     stage_close();
 }
 
-TEST("1.3", 1, two_commits_that_have_read_the_same_key_do_not_wait_for_each_other) {
+TEST("1.4", 1, two_commits_that_have_read_the_same_key_do_not_wait_for_each_other) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct txn *alice = alice_goes_home();
     somebody_latches("bob", SPAN_READ);
@@ -257,27 +278,27 @@ static struct txn *reads_three_and_loses_her_leader(const char *changed) {
     return alice;
 }
 
-TEST("1.3", 2, a_new_leader_finds_a_change_in_the_engine) {
+TEST("1.4", 2, a_new_leader_finds_a_change_in_the_engine) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("carol"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The second of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.3", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
+TEST("1.4", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("dave"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The last of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.3", 2, a_new_leader_does_not_take_old_versions_for_changes) {
+TEST("1.4", 2, a_new_leader_does_not_take_old_versions_for_changes) {
     expect_commit(STATUS_OK, reads_three_and_loses_her_leader("erin"),
                   "Alice has read three keys, and none has changed. Her range has a new leader");
     stage_close();
 }
 
-TEST("1.3", 2, a_new_leader_searches_the_whole_of_a_span) {
+TEST("1.4", 2, a_new_leader_searches_the_whole_of_a_span) {
     stage_open((struct node_options){0});
     struct part part = scanner();
     somebody_writes("carol", "on");
@@ -295,7 +316,7 @@ static void refresh_up_to_own_snapshot(void *arg) {
                  "changed. Only versions in (after, upto] are changes.");
 }
 
-TEST("1.3", 0, only_versions_within_the_interval_are_changes) {
+TEST("1.4", 0, only_versions_within_the_interval_are_changes) {
     stage_open((struct node_options){0});
     struct part first = {.id = new_id(&stage), .writes = "bob", .value = "on"};
     struct part reader = {.reads = "bob", .read_timestamp = sends_commit(&first).timestamp};
@@ -307,7 +328,7 @@ TEST("1.3", 0, only_versions_within_the_interval_are_changes) {
     stage_close();
 }
 
-TEST("1.3", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
+TEST("1.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
     stage_open((struct node_options){.would_block_percent = 50});
     for (int i = 0; i < 20; i++) {
         struct part part = scanner();
@@ -320,7 +341,7 @@ TEST("1.3", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchan
     stage_close();
 }
 
-TEST("1.3", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
+TEST("1.4", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
     char key[16];
     stage_open((struct node_options){0});
     struct txn *alice = alice_goes_home();

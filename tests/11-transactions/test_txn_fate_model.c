@@ -29,7 +29,7 @@ static void open_transfer(bool ranges_probe) {
         .range = 1, .id = apple.id, .writes = "pear", .value = "150", .other = "apple"};
 }
 
-RANDOM_TEST("2.3", 2, the_transfer_of_the_worked_trace_commits_at_the_later_vote) {
+RANDOM_TEST("2.4", 2, the_transfer_of_the_worked_trace_commits_at_the_later_vote) {
     open_transfer(false);
     hlc_timestamp first = gets_prepared(&apple), second = gets_prepared(&pear);
     assert_true(first < second);
@@ -95,6 +95,7 @@ EXHAUSTIVE_TEST("3.2", 2, a_range_decides_exactly_what_its_probes_establish) {
 struct inquiry {
     struct txn *txn;
     int probes_to_lose;
+    uint64_t patience_ns; /* 0: the usual */
     enum txn_fate fate;
     hlc_timestamp timestamp;
 };
@@ -109,6 +110,8 @@ static void keep_asking(void *arg) {
     struct inquiry *inquiry = arg;
     struct slice names[] = {SLICE_LITERAL("apple"), SLICE_LITERAL("pear")};
     struct txn_patience patience = txn_patience(inquiry->txn);
+    if (inquiry->patience_ns != 0)
+        patience.give_up_ns = env_now_ns(stage.env) + inquiry->patience_ns;
     inquiry->fate = txn_keep_asking(inquiry->txn, apple.id, names, ARRAY_LEN(names), &patience,
                                     &inquiry->timestamp);
 }
@@ -136,5 +139,21 @@ EXHAUSTIVE_TEST("3.3", 4,
     assert_holds(4, expected != TXN_FATE_COMMITTED || inquiry.timestamp == timestamp,
                  "the commit's timestamp is %" PRIu64 ", and should be %" PRIu64, inquiry.timestamp,
                  timestamp);
+    stage_close();
+}
+
+TEST("3.3", 4, a_gateway_asks_for_as_long_as_it_is_allowed_to) {
+    enum { LOSSES = 1100 };
+    struct inquiry inquiry = {.probes_to_lose = LOSSES, .patience_ns = LOSSES * 60 * NS_PER_S};
+    open_transfer(false);
+    gets_prepared(&apple);
+    gets_prepared(&pear);
+    inquiry.txn = begins();
+    range_kv_judge(stage.kv, lose_probes, &inquiry);
+    node_spawn(&stage, keep_asking, &inquiry);
+    node_run(&stage);
+    assert_holds(4, inquiry.fate == TXN_FATE_COMMITTED,
+                 "the gateway gave up after %d PROBEs, although coordinator_pause allowed more",
+                 LOSSES - inquiry.probes_to_lose);
     stage_close();
 }

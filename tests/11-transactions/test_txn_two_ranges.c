@@ -83,7 +83,7 @@ PROPERTY_TEST("2.1", 1, any_votes_give_the_outcome_that_the_invariants_state, 10
     expect_count(yes_count == count ? COMMIT(largest) : undecided_or_abort, votes, count);
 }
 
-/* ---- two_phase_on_prepare -------------------------------------------------------------------- */
+/* ---- two_phase_answer_prepare and two_phase_on_prepare --------------------------------------- */
 
 static void open_two_ranges(void) {
     stage_open((struct node_options){.borders = {"m"}, .nobody_resolves = true});
@@ -109,7 +109,24 @@ static bool engine_has_prepared_part(void) {
     return found;
 }
 
-TEST("2.2", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
+static void give_up_old_transactions(void *arg) {
+    (void)arg;
+    raise_floor(&stage, 0, 0);
+}
+
+TEST("2.2", 4, a_valid_prepare_gets_the_no_that_is_on_record) {
+    open_two_ranges();
+    struct part part = writes_apple("50");
+    somebody_writes("lime", "100");
+    node_spawn(&stage, give_up_old_transactions, NULL);
+    node_run(&stage);
+    expect_answer(OUTCOME(TOO_OLD), sends_prepare(&part),
+                  "A PREPARE arrives very late. It is valid, but the range has given it up, so "
+                  "`logged` is a no");
+    stage_close();
+}
+
+TEST("2.3", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -120,7 +137,7 @@ TEST("2.2", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
     stage_close();
 }
 
-TEST("2.2", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
+TEST("2.3", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -129,7 +146,7 @@ TEST("2.2", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
     stage_close();
 }
 
-TEST("2.2", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_read) {
+TEST("2.3", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_read) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .reads = "apple", .read_timestamp = this_moment()};
     gets_prepared(&part);
@@ -140,7 +157,7 @@ TEST("2.2", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_rea
     stage_close();
 }
 
-TEST("2.2", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
+TEST("2.3", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .reads = "apple", .read_timestamp = this_moment()};
     somebody_writes("apple", "0");
@@ -152,7 +169,7 @@ TEST("2.2", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
     stage_close();
 }
 
-TEST("2.2", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
+TEST("2.3", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
     open_two_ranges();
     struct part insert = writes_apple("50");
     insert.must_be_absent = true;
@@ -165,7 +182,7 @@ TEST("2.2", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
     stage_close();
 }
 
-TEST("2.2", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
+TEST("2.3", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         stage_open((struct node_options){
             .would_block_percent = 50, .seed = seed, .nobody_resolves = true});
@@ -180,7 +197,7 @@ TEST("2.2", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
     }
 }
 
-TEST("2.2", 4, a_copy_of_a_prepare_gets_the_same_yes) {
+TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_yes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     hlc_timestamp ticket = gets_prepared(&part);
@@ -192,7 +209,7 @@ TEST("2.2", 4, a_copy_of_a_prepare_gets_the_same_yes) {
     stage_close();
 }
 
-TEST("2.2", 5, a_prepare_does_not_wait_for_an_older_transaction) {
+TEST("2.3", 5, a_prepare_does_not_wait_for_an_older_transaction) {
     open_two_ranges();
     struct part older = writes_apple("1"), younger = writes_apple("2");
     older.rank = 1;
@@ -205,7 +222,7 @@ TEST("2.2", 5, a_prepare_does_not_wait_for_an_older_transaction) {
 
 /* ---- two_phase_on_decide --------------------------------------------------------------------- */
 
-TEST("2.3", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
+TEST("2.4", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
     open_two_ranges();
     for (int committed = 0; committed <= 1; committed++) {
         struct part part = writes_apple("50");
@@ -221,7 +238,7 @@ TEST("2.3", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
     stage_close();
 }
 
-TEST("2.3", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
+TEST("2.4", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
     open_two_ranges();
     struct part part = writes_apple("50");
     sends_decide(&part, gets_prepared(&part));
@@ -229,7 +246,7 @@ TEST("2.3", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
     stage_close();
 }
 
-TEST("2.3", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
+TEST("2.4", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .writes = "lime", .value = "50"};
     gets_prepared(&part);
@@ -241,7 +258,7 @@ TEST("2.3", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     stage_close();
 }
 
-TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
+TEST("2.4", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
     open_two_ranges();
     struct part older = writes_apple("1"), younger = writes_apple("2");
     older.rank = 1;
@@ -255,7 +272,7 @@ TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_no
     stage_close();
 }
 
-TEST("2.3", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
+TEST("2.4", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -270,7 +287,7 @@ TEST("2.3", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
     stage_close();
 }
 
-TEST("2.3", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transfer) {
+TEST("2.4", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transfer) {
     open_two_ranges();
     struct part from = writes_apple("50");
     struct part to = {.range = 1, .id = from.id, .writes = "pear", .value = "150"};
@@ -289,7 +306,7 @@ TEST("2.3", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transf
     stage_close();
 }
 
-TEST("2.3", 2, a_snapshot_from_after_the_largest_ticket_shows_the_writes) {
+TEST("2.4", 2, a_snapshot_from_after_the_largest_ticket_shows_the_writes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     hlc_timestamp ticket = gets_prepared(&part);
