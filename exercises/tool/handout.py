@@ -15,7 +15,8 @@ from project_options import Options
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
-COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/extras/*.[ch]",
+COPIED = ["LICENSE", ".vscode/settings.json", "lib/*.[ch]",
+          "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/extras/*.[ch]",
           f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
@@ -51,6 +52,8 @@ You need GNU make 4.2 (on a Mac: `brew install make`, then type `gmake`). The fi
 libuv, xxHash, uthash and protobuf-c if they are missing. On Linux that needs root or `sudo`, except that with apt the
 libraries can go into `~/.cache/cairn`. The chapters and lessons that the pages mention are in the full course.
 You can do every stage without them.
+
+After the first run, clangd and VS Code's C/C++ extension find `build/compile_commands.json`.
 """
 
 
