@@ -32,6 +32,8 @@ class LabTest(grading.Test):
         return passed, output
 
     def what_happened(self) -> list[str]:
+        if excesses := re.findall(r"^ *too costly: (.*)", self.output, re.M):
+            return excesses
         reasons = re.findall(r"^ *stopped: (.*)", self.output, re.M)
         if reasons:
             return [*reasons, *grading.stacks(self.printed, "it was in:")]

@@ -1,5 +1,5 @@
 /* lab_meter.c - the hooks that instrumented code calls, and the comparison of costs.
- * exercises/tool/lab.py reads the lines that start with "cost:" and "stopped:". */
+ * exercises/tool/lab.py reads the lines that start with "cost:", "stopped:" and "too costly:". */
 #include "lab_meter.h"
 
 #include <dlfcn.h>
@@ -49,23 +49,34 @@ static struct {
 uint64_t lab_steps(void) { return steps; }
 void lab_allow(uint64_t more) { last_step = steps + more; }
 
-void lab_stop(const char *format, ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    fputs("stopped: ", stderr);
+static _Noreturn void stop(const char *kind, const char *format, va_list arguments) {
+    fprintf(stderr, "%s: ", kind);
     vfprintf(stderr, format, arguments);
     fputs("\n", stderr);
-    va_end(arguments);
     abort();
 }
 
+void lab_stop(const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    stop("stopped", format, arguments);
+}
+
+void lab_stop_for_cost(const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    stop("too costly", format, arguments);
+}
+
 static _Noreturn void stop_at_limit(void) {
+    if (!measure.what && costs.unit)
+        lab_stop_for_cost("far too many steps with %u %s", costs.size, costs.unit);
     if (!measure.what) lab_stop("it does not end: an infinite loop, or far too many steps");
     if (costs.size == costs.large)
-        fprintf(stderr, "stopped: %s: %.0f with %u %s\n", measure.what, costs.at_small[costs.next],
-                costs.small, costs.unit);
-    lab_stop("%s: over the limit of %.0f with %u %s", measure.what, measure.limit, costs.size,
-             costs.unit);
+        fprintf(stderr, "too costly: %s: %.0f with %u %s\n", measure.what,
+                costs.at_small[costs.next], costs.small, costs.unit);
+    lab_stop_for_cost("%s: over the limit of %.0f with %u %s", measure.what, measure.limit,
+                      costs.size, costs.unit);
 }
 
 void lab_interrupt(void (*handler)(void *arg), void *arg) {
@@ -103,6 +114,7 @@ void __sanitizer_cov_trace_pc(void) {
 void *lab_copy(void *(*copy)(void *, const void *, size_t), void *to, const void *from,
                size_t size_bytes) {
     steps += size_bytes / BYTES_PER_STEP;
+    if (steps > last_step) stop_at_limit();
     return copy(to, from, size_bytes);
 }
 
@@ -127,6 +139,7 @@ void lab_at_two_sizes(void (*workload)(unsigned size), unsigned small, unsigned 
         lab_allow(UNMEASURED_STEPS);
         workload(costs.size);
     }
+    costs.unit = NULL;
 }
 
 void lab_cost(const char *what, double count, double slack) {
@@ -137,8 +150,9 @@ void lab_cost(const char *what, double count, double slack) {
         return;
     }
     double limit = GROWTH_MAX * *at_small + slack;
-    assert_holds(0, count <= limit, "%s: %.1f with %u %s, but %.1f with %u; the limit is %.1f",
-                 what, *at_small, costs.small, costs.unit, count, costs.large, limit);
+    if (count > limit)
+        lab_stop_for_cost("%s: %.1f with %u %s, but %.1f with %u; the limit is %.1f", what,
+                          *at_small, costs.small, costs.unit, count, costs.large, limit);
     printf("cost: %s\t%u %s\t%u %s\t%.1f\t%.1f\n", what, costs.small, costs.unit, costs.large,
            costs.unit, *at_small, count);
 }

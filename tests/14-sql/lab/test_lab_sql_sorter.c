@@ -148,8 +148,8 @@ static enum status sort_generated(struct sorting *s, struct input input) {
 static void watch_memory(void *arg) {
     const struct budget *memory = arg;
     if (memory->used_bytes > 2 * memory->limit_bytes)
-        lab_stop("the sorter holds %ju bytes, more than twice its budget",
-                 (uintmax_t)memory->used_bytes);
+        lab_stop_for_cost("the sorter holds %ju bytes, more than twice its budget",
+                          (uintmax_t)memory->used_bytes);
 }
 
 static enum status sort_within(struct sorting *s, unsigned megabytes, struct input input) {
