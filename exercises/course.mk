@@ -36,7 +36,7 @@ warmup:
 ## learn | make hunt CH=01 | write a test that finds a planted bug (AFRESH=1: plant another)
 ## learn | make hunt STAGE=3 | repair a mystery bug in a copy of the project's reference (AFRESH=1: another)
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
-## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7; TEST=name)
+## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7; TEST=name; JSON=1)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md; TRANSCRIPTS=0: run nothing)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)

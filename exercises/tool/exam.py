@@ -2,7 +2,7 @@
 
 Each part is an overlay of its own over the reference, so that a failure names its part. It meets the simulator first, whose
 failures are films, and then the tests that the paper names. Who passes all parts is examined once more with all of them
-together, and gets the page of exam_page.py.
+together, and gets the page of exam_page.py. In an unfinished part, the reference's functions stand in for the unwritten ones.
 """
 import glob
 import hashlib
@@ -13,9 +13,11 @@ import subprocess
 import sys
 import textwrap
 from concurrent.futures import ThreadPoolExecutor
+from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
 
+import exam_draft
 import exam_page
 import film
 import grading
@@ -42,10 +44,20 @@ def own_parts():
     return [part.keep_released_files(DESK.learner) for part in paper.parts()]
 
 
+def completed_path_of(file):
+    """The candidate's headers lie beside it, as they do beside the original."""
+    folder = f"{RESULTS}/completed/{file.name}"
+    shutil.rmtree(folder, ignore_errors=True)
+    write(f"{folder}/{file.name}", exam_draft.completed(file, read(path_of(file)), path_of(file)))
+    for header in glob.glob(f"{DESK.learner}/*.h"):
+        shutil.copy(header, folder)
+    return f"{folder}/{file.name}"
+
+
 def compiled_path_of(file):
     """A file that only earlier releases asked for is compiled behind released.h. The fingerprint defeats the cache."""
     if file.contracts:
-        return path_of(file)
+        return completed_path_of(file) if exam_draft.unfinished(file, read(path_of(file))) else path_of(file)
     wrapper = f"{RESULTS}/released/{file.name}"
     includes = [f'#include "{os.path.abspath(path)}"\n' for path in ("exercises/exam/released.h", path_of(file))]
     write(wrapper, "".join([*includes, f"/* {learner.fingerprint(DESK)} */\n"]))
@@ -70,7 +82,28 @@ def lay(parts):
 
 
 def unwritten(part):
-    return [name for file in part.files for name in file.unwritten(read(path_of(file)))]
+    texts = [(file, read(path_of(file))) for file in part.files]
+    return [name for file, text in texts
+            for name in (exam_draft.unfinished(file, text) if file.contracts else file.unwritten(text))]
+
+
+def written(part):
+    left = unwritten(part)
+    return [name for file in part.files for name in file.contracts if name not in left]
+
+
+def can_examine(part):
+    """The reference cannot complete the files that only earlier releases asked for."""
+    return not unwritten(part) or (bool(written(part)) and all(file.contracts for file in part.files))
+
+
+def some_of(names):
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")
+
+
+def stand_ins(part):
+    left = unwritten(part)
+    return wrapped("not written", f"{some_of(left)}; the reference's code ran instead") if left else []
 
 
 # ---- the simulator -------------------------------------------------------------------------------
@@ -152,20 +185,26 @@ def why_red(test):
             *grading.labelled("what happened", test.what_happened()), *grading.labelled("the test", [test.place])]
 
 
-def run_tests(part, sources, name=None):
-    """How many there are, or have this name, and the lines about the first that is red."""
+def suites_on(part, sources, name=None):
+    """The tests of each suite, or those with this name. A suite is linked when its turn comes."""
     # Coroutines need all of a program checked, or none of it.
     overlay = Overlay(f"exam/tests/{part.number}", sources, "checked" if part.number <= 2 else "plain")
-    count = 0
     for suite in part.suites:
         chapter = Chapter(os.path.dirname(suite).split("/")[0], names)
         tests = [test for test in grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}") if name in (None, test.name)]
         for test in tests:  # unlike in a lesson, no file is hidden
             test.program = overlay.link(f"tests/{suite}")
+        yield tests
+
+
+def run_tests(part, sources, name=None):
+    """How many there are, or have this name, and the lines about the first that is red."""
+    count = 0
+    for tests in suites_on(part, sources, name):
         red = first_red(tests)
         if red:
             return count, [f"{'' if name else 'gets through the simulator, but '}fails a test: {red.sentence}",
-                           *why_red(red), *film_of_cores(chapter, part, red),
+                           *why_red(red), *film_of_cores(red.chapter, part, red),
                            *grading.labelled("only this", [f"make exam PART={part.number} TEST={red.name}"])]
         count += len(tests)
     return count, []
@@ -177,7 +216,7 @@ def run_named(parts, name):
     for part in parts:
         count, red = run_tests(part, sources_of([part]), name)
         if count or red:
-            report(f"part {part.number}, {part.title}", red or [f"passes {name}"])
+            report(f"part {part.number}, {part.title}", (red or [f"passes {name}"]) + stand_ins(part))
             return not red
     raise Trouble(f"no test is named {name!r}")
 
@@ -212,11 +251,26 @@ def record(name, value):
     learner.save_marks(DESK, {**learner.load_marks(DESK), name: value})
 
 
+def record_part(part, passed):
+    """A failure of other code leaves the pass to the code that earned it."""
+    name, digest = f"part {part.number}", digest_of(part)
+    if passed or learner.load_marks(DESK).get(name) == digest:
+        record(name, digest if passed else None)
+
+
 def examine(part, seed=None):
     """Whether it has passed, and the lines that say so."""
-    left = unwritten(part)
-    if left:
-        return False, [f"not written yet: {', '.join(left[:3])}" + f" and {len(left) - 3} more" * (len(left) > 3)]
+    if not can_examine(part):
+        return False, [f"not written yet: {some_of(unwritten(part))}"]
+    left, count = unwritten(part), len(written(part))
+    passed, lines = examine_written(part, seed)
+    if not left:
+        return passed, lines
+    return False, [f"unfinished, with {count} of {count + len(left)} functions written",
+                   *grading.labelled("your code", lines[:1]), *lines[1:], *stand_ins(part)]
+
+
+def examine_written(part, seed):
     sources, mark = sources_of([part]), mark_of(part)
     if seed is None and os.path.exists(mark):
         return True, [read(mark)]
@@ -342,22 +396,25 @@ def main(given):
     parts = own_parts()
     picked = [part for part in parts if number(given, "PART", 1, len(parts)) in (None, part.number)]
     seed, port = number(given, "SEED", 0, 10 ** 18), number(given, "PORT", 1, 65000) or 9001
+    if given.get("JSON") == "1":
+        if seed is not None or given.get("TEST"):
+            raise Trouble("JSON=1 cannot be combined with SEED or TEST")
+        return import_module("exam_json").main(picked, picked == parts)
     if lay(parts):
         tell_editors()
-        print(f"\nThe paper is {paper.PAGE}. When you have written a part: make exam")
+        print(f"\nThe paper is {paper.PAGE}. To grade what you have written: make exam")
         return 0
     if given.get("TEST"):
         return 0 if run_named(picked, given["TEST"]) else 1
-    written = [part for part in picked if not unwritten(part)]
-    if written:
-        build([EXAMINER, *(f"tests/{suite}" for part in written for suite in part.suites if seed is None)])
+    if begun := [part for part in picked if can_examine(part)]:
+        build([EXAMINER, *(f"tests/{suite}" for part in begun for suite in part.suites if seed is None)])
     passed, files = True, learner.fingerprint(DESK)
     with ThreadPoolExecutor(max_workers=CORES) as pool:
         for part, (good, lines) in zip(picked, pool.map(lambda part: examine(part, seed), picked)):
             report(f"part {part.number}, {part.title}", lines)
             passed &= good
             if seed is None:
-                record(f"part {part.number}", digest_of(part) if good else None)
+                record_part(part, good)
     if passed and picked == parts:
         passed = together(parts, seed, port, files)
     return 0 if passed else 1
