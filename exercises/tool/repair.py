@@ -37,6 +37,17 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
     return token.sub(rename, text)
 
 
+def redirected(text: str, wrappers: Mapping[str, str]) -> str:
+    """The text in which calls of an unwritten hole go to its wrapper."""
+    for name, wrapper in wrappers.items():
+        functions = cfile.functions(text)
+        if name in functions and functions[name].is_stub:
+            for call in reversed(list(re.finditer(rf"\b{name}(?=\s*\()", cfile.blank_noise(text)))):
+                if any(each.body < call.start() < each.end for each in functions.values()):
+                    text = text[:call.start()] + wrapper + text[call.end():]
+    return text
+
+
 def clashes(text: str, laid: str, newer: str) -> dict[str, str]:
     """A new name for each helper of the learner's whose name the release has given to a different function."""
     mine, today, names = cfile.functions(text), cfile.functions(newer), {}
