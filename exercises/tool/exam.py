@@ -103,7 +103,7 @@ def some_of(names):
 
 def stand_ins(part):
     left = unwritten(part)
-    return wrapped("not written", f"{some_of(left)}; the reference's code ran instead") if left else []
+    return grading.labelled("not written", [some_of(left), "the reference's code ran instead"]) if left else []
 
 
 # ---- the simulator -------------------------------------------------------------------------------
