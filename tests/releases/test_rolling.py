@@ -4,6 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.bank import LedgerBank
 from cairntest.check import equal, fails, within
+from cairntest.migrations import CHANGES, Writers, create_tables
 from cairntest.processes import TABLES, until
 from cairntest.serials import Serials
 from releases import (LAST_LEVEL, LAST_RELEASE, UPGRADED, ReleaseNode, cairn, check_keys, cluster_of, expected, levels,
@@ -176,3 +177,29 @@ def a_schema_change_waits_for_the_writers_of_both_releases():
                 change = change.replace("ADD m int", "DROP m").replace("SELECT", "INSERT")
         equal("12", observer.query("SELECT count(*) FROM t WHERE n = 1").value)
         cairn(cluster, 0, "check")
+
+
+@with_binaries
+def schema_changes_damage_nothing_at_any_stage_of_a_rolling_upgrade():
+    def run_changes(node):
+        writers.await_progress()
+        writers.errors.clear()
+        with node.connect(timeout_s=120) as migration:
+            for change in CHANGES:
+                migration.query(change)
+                cairn(cluster, 0, "check")
+
+    with cluster_of(OLD) as cluster:
+        with cluster[1].connect() as sql:
+            create_tables(sql)
+        with Writers(cluster.nodes) as writers:
+            run_changes(replace(cluster[1], NEW))
+            replace(cluster[2], NEW)
+            run_changes(cluster[3])
+            run_changes(replace(cluster[3], NEW))
+            with ThreadPoolExecutor(1) as pool:
+                changing = pool.submit(run_changes, cluster[2])
+                cairn(cluster, 0, "cluster", "upgrade")
+                changing.result()
+            run_changes(cluster[1])
+        equal({}, writers.errors)

@@ -33,6 +33,7 @@ struct txn_lock_log {
     struct txn_log_entry *entries;
     size_t count, capacity, key_bytes;
     struct slice contended; /* the key whose lock the last commit attempt must wait for; or empty */
+    bool declines_wait;     /* txn_decline_commit_wait */
     struct txn_last_lock last;
     struct txn_exclusions *exclusions; /* txn_predicate.c */
     size_t excluded;                   /* fingerprints in all of them */

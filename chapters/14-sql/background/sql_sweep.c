@@ -79,6 +79,30 @@ static void drop_leftovers(struct sql_sweep *sweep) {
     free_ended(ended);
 }
 
+static bool is_sparable_writer(const Cairn__SessionLocks *locks) {
+    for (size_t i = 0; locks && !locks->expects_retries && i < locks->n_tables; i++)
+        if (locks->tables[i]->mode != AST_LOCK_ACCESS_SHARE) return true;
+    return false;
+}
+
+/* For sql_reclaim.h. */
+static enum status find_oldest_writer(void *arg, hlc_timestamp *began) {
+    struct sql_server *server = arg;
+    struct sql_context *context = server->upcalls->node.open(server);
+    struct sql_error error = {0};
+    struct arena arena = {0};
+    Cairn__SessionList list;
+    enum status status =
+        context->upcalls->activity.list(context, true, false, &arena, &list, &error);
+    if (status == STATUS_OK) *began = HLC_MAX;
+    for (size_t i = 0; status == STATUS_OK && i < list.n_sessions; i++) {
+        const Cairn__SessionLocks *locks = list.sessions[i]->locks;
+        if (is_sparable_writer(locks) && locks->txn_begin < *began) *began = locks->txn_begin;
+    }
+    arena_deinit(&arena);
+    return server->upcalls->node.close(context, status, &error);
+}
+
 static void run(void *arg) {
     struct sql_sweep *sweep = arg;
     enum status adopted = STATUS_NOT_FOUND, swept;
@@ -110,6 +134,8 @@ void sql_sweep_start(struct sql_server *server) {
     struct sql_sweep *sweep = server->sweep = TASKS_NEW(tasks, struct sql_sweep, deinit);
     sweep->server = server;
     sql_reclaim_init(&sweep->reclaim, &server->options);
+    sweep->reclaim.find_oldest_writer = find_oldest_writer;
+    sweep->reclaim.arg = server;
     task_start(tasks, run, sweep, NULL);
 }
 

@@ -8,6 +8,10 @@
  *     older snapshots may still read the storage. No snapshot reads an abandoned load.
  *  3. Each range removes its part with one range deletion (mvcc_clear.h). Then the note is deleted.
  *
+ * The undo of an index build spares open writers, which may still add entries or validate their
+ * keys. So an index is stamped whatever its size while such writers may exist, and step 2 also
+ * waits for those that began before the stamp.
+ *
  * Any node may repeat any step.
  *
  * On a coroutine. */
@@ -23,6 +27,10 @@ struct sql_reclaim {
     struct counter *rows, *ranges;
     struct sql_catalog_name clearing; /* the note of step 3; zero: none */
     struct buf resume;                /* its next range begins here */
+    /* Sets *began to a lower bound for the start of the cluster's open READ COMMITTED writers, or
+     * to HLC_MAX if there is none. May suspend. The owner may set it; NULL: there never is one. */
+    enum status (*find_oldest_writer)(void *arg, hlc_timestamp *began);
+    void *arg;
 };
 
 void sql_reclaim_init(struct sql_reclaim *reclaim, const struct sql_server_options *options);

@@ -73,9 +73,11 @@ static enum status walk_pages(struct sql_walk *walk, struct txn_cursor *cursor,
         buf_clear(next);
         buf_append_slice(next, rows[count - 1].key);
         buf_append_byte(next, 0); /* the first key behind it */
+        *visited += count;
+        if (walk->select != NULL) TRY(walk->select(walk->select_arg, &rows, &count, error));
+        if (count == 0) continue;
         TRY(decode(reader, walk->table, rows, count, &batch, error));
         TRY(visit(arg, &batch, error));
-        *visited += count;
         if (co_self() != NULL && co_yield() != STATUS_OK)
             return sql_error_from_status(error, STATUS_CANCELLED);
     }

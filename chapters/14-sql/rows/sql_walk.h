@@ -16,7 +16,11 @@ struct sql_walk {
     struct buf next; /* the key from which it goes on; empty: from the first */
     struct buf end;  /* the key before which it stops; empty: behind the last */
     bool done;       /* there are no more rows */
-    uint64_t rows;   /* that were visited */
+    uint64_t rows;   /* that were read */
+    /* May replace a page by the rows that are to be visited in its place; NULL: all are. */
+    enum status (*select)(void *arg, const struct txn_row **rows, size_t *count,
+                          struct sql_error *error);
+    void *select_arg;
 };
 
 /* A page of rows: a column for each of the table's. Valid during the call. */

@@ -38,7 +38,7 @@ static enum status evaluate_raise(struct evaluation *evaluation, struct error *e
     (void)error;
     const struct slice *prefix = evaluation->decoded;
     evaluation_stamps(evaluation, evaluation->ticket);
-    mvcc_fence_raise(evaluation, evaluation->command->context, *prefix, evaluation->ticket);
+    mvcc_fence_raise(evaluation, evaluation->command->context, *prefix, evaluation->ticket, 0);
     mvcc_fences_sweep(evaluation, evaluation->command->context, 1);
     buf_append(evaluation->reply, &evaluation->ticket, sizeof evaluation->ticket);
     return STATUS_OK;
@@ -202,7 +202,7 @@ TEST("11", 0, a_node_that_leads_again_knows_the_fence_that_another_leader_raised
     assert_status(STATUS_OK, read_as_of(&fixture, "t", before, 0));
     solo_replicator_depose(fixture.node.solo, false);
     write_batch_init(&batch);
-    mvcc_fence_raise(&elsewhere, &fixture.node.mvcc, SLICE_LITERAL("t"), later);
+    mvcc_fence_raise(&elsewhere, &fixture.node.mvcc, SLICE_LITERAL("t"), later, 0);
     assert_status(STATUS_OK, engine_write(fixture.node.engine, &batch, NULL));
     write_batch_deinit(&batch);
     solo_node_lead(&fixture.node);

@@ -21,7 +21,7 @@ static void let_others_run(struct client *client) {
     assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
 }
 
-/* Returns when the job has passed the rows below 2816. */
+/* Returns when the job has passed the rows below 2816, and is working on those below 3840. */
 static void begin_alter(struct client *client, const char *actions) {
     run(client, "SELECT pg_advisory_lock(1)");
     snprintf(altering.text, sizeof(altering.text),
@@ -73,10 +73,10 @@ SQL_TEST("8", 0, writers_fill_new_columns_on_both_sides_of_the_job) {
     begin_alter(client, "ADD n serial UNIQUE, ADD g int GENERATED ALWAYS AS (v * 2) STORED");
     assert_answer("INSERT 0 2\n", client, "INSERT INTO t VALUES (-1, 1), (9000, 1)");
     assert_answer("UPDATE 1\n", client, "UPDATE t SET id = -2 WHERE id = 4500");
-    assert_answer("UPDATE 3\n", client, "UPDATE t SET v = 50 WHERE id IN (5, 2900, 4600)");
+    assert_answer("UPDATE 3\n", client, "UPDATE t SET v = 50 WHERE id IN (5, 3900, 4600)");
     assert_answer("INSERT 0 1\n", client,
                   "INSERT INTO t VALUES (4700) ON CONFLICT (id) DO UPDATE SET id = 9001");
-    assert_answer("DELETE 3\n", client, "DELETE FROM t WHERE id IN (6, 2901, 4800)");
+    assert_answer("DELETE 3\n", client, "DELETE FROM t WHERE id IN (6, 3901, 4800)");
     end_alter(client, "ALTER TABLE\n");
     assert_true_that(client, "SELECT count(DISTINCT n) = 4999 FROM t WHERE g = v * 2");
     assert_true_that(client, "SELECT count(*) = 4999 FROM t WHERE n BETWEEN 1 AND 100000");

@@ -1,5 +1,5 @@
 /* A transaction frees a unique key, the build of the index overtakes it, and it reuses the key. It
- * may have to retry, but it has made no duplicate. */
+ * may have to retry, but it has made no duplicate. At READ COMMITTED the build waits for it. */
 #include <stdlib.h>
 
 #include "harness.h"
@@ -27,9 +27,17 @@ static void await_rows(const struct build *build, struct client *observer, long 
     }
 }
 
+static void await_lock_wait(const struct build *build, struct client *observer) {
+    while (!strstr(run(observer, "SELECT 'waits' FROM pg_locks WHERE NOT granted"), "waits")) {
+        assert_false(build->done);
+        assert_status(STATUS_OK, co_sleep(observer->fixture->env, NS_PER_MS));
+    }
+}
+
 static void reuse_key(struct client *client, const char *begin, bool frees_before_build,
                       long rows) {
     static const char frees[] = "DELETE FROM t WHERE id = 1000";
+    static const char reuses[] = "INSERT INTO t VALUES (0, 1000); COMMIT";
     struct build build = {0};
     struct client writer;
     client_open(&build.client, client->fixture);
@@ -41,14 +49,21 @@ static void reuse_key(struct client *client, const char *begin, bool frees_befor
     await_rows(&build, client, 0);
     if (!frees_before_build) query_succeeds(&writer, frees);
     client_hide_table_locks(&writer);
-    await_rows(&build, client, rows);
+    bool is_awaited = !frees_before_build && strstr(begin, "READ COMMITTED");
+    if (is_awaited)
+        await_lock_wait(&build, client);
+    else
+        await_rows(&build, client, rows);
     query_succeeds(client, "SELECT v FROM t WHERE id = 1"); /* caches the newest descriptor */
-    query_fails(&writer, "INSERT INTO t VALUES (0, 1000); COMMIT", "40001");
+    if (is_awaited)
+        query_succeeds(&writer, reuses);
+    else
+        query_fails(&writer, reuses, "40001");
     client_close(&writer);
     await_rows(&build, client, INT32_MAX);
     client_close(&build.client);
-    query_returns(client, "SELECT id FROM t WHERE v = 1000", "1000");
-    query_succeeds(client, "DROP INDEX by_v");
+    query_returns(client, "SELECT id FROM t WHERE v = 1000", is_awaited ? "0" : "1000");
+    query_succeeds(client, "DROP INDEX by_v; UPDATE t SET id = 1000 WHERE id = 0");
 }
 
 static void reuse_at_each_level(struct client *client, bool frees_before_build, long rows) {

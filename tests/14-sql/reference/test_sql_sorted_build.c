@@ -126,7 +126,8 @@ static void merge_after(struct client *client, bool unique, const char *writes,
     query_succeeds(client, "COMMIT");
     query_succeeds(client, writes);
     for (int attempt = 0; attempt < 2; attempt++) {
-        assert_status(expected, sql_entry_merge(&client->session->context, &old.batch, &error));
+        assert_status(expected,
+                      sql_entry_merge(&client->session->context, &old.batch, &(size_t){0}, &error));
         if (expected == STATUS_OK) expect_index_matches_rows(client, writes);
         if (expected == STATUS_INVALID) assert_string_equal("23505", error.sqlstate);
     }
@@ -169,17 +170,18 @@ SQL_TEST("6", 0, no_batch_is_written_to_dropped_storage) {
 static enum status merge_optimistically(struct client *client, struct sql_entry_batch batch) {
     struct sql_error error = {0};
     batch.optimistic = true;
-    return sql_entry_merge(&client->session->context, &batch, &error);
+    return sql_entry_merge(&client->session->context, &batch, &(size_t){0}, &error);
 }
 
 static void merge_optimistically_after(struct client *client, const char *writes,
-                                       enum status expected) {
+                                       enum status if_unique, enum status otherwise) {
     for (int unique = 0; unique < 2; unique++) {
         struct snapshot old;
         announce_index(client, unique);
         take_snapshot(client, &old);
         query_succeeds(client, "COMMIT");
         query_succeeds(client, writes);
+        enum status expected = unique ? if_unique : otherwise;
         assert_status(expected, merge_optimistically(client, old.batch));
         if (expected == STATUS_OK) expect_index_matches_rows(client, writes);
         free_snapshot(&old);
@@ -188,21 +190,22 @@ static void merge_optimistically_after(struct client *client, const char *writes
 }
 
 SQL_TEST("6", 0, an_optimistic_batch_commits_beside_writers_that_leave_its_span_alone) {
-    merge_optimistically_after(client, "SELECT 1", STATUS_OK);
-    merge_optimistically_after(client, "INSERT INTO t VALUES (4, 5, 0)", STATUS_OK);
+    merge_optimistically_after(client, "SELECT 1", STATUS_OK, STATUS_OK);
+    merge_optimistically_after(client, "INSERT INTO t VALUES (4, 5, 0)", STATUS_OK, STATUS_OK);
 }
 
 /* Each write leaves only a tombstone, so the key is absent. */
-SQL_TEST("6", 0, an_optimistic_batch_fails_if_a_writer_has_been_in_its_span) {
-    merge_optimistically_after(client, "DELETE FROM t WHERE id = 1", STATUS_CONFLICT);
-    merge_optimistically_after(client, "DELETE FROM t WHERE id = 3", STATUS_CONFLICT);
-    merge_optimistically_after(client, "UPDATE t SET v = 5 WHERE id = 2", STATUS_CONFLICT);
+SQL_TEST("6", 0, a_writer_in_its_span_fails_an_optimistic_batch_only_of_a_unique_index) {
+    merge_optimistically_after(client, "DELETE FROM t WHERE id = 1", STATUS_CONFLICT, STATUS_OK);
+    merge_optimistically_after(client, "DELETE FROM t WHERE id = 3", STATUS_CONFLICT, STATUS_OK);
+    merge_optimistically_after(client, "UPDATE t SET v = 5 WHERE id = 2", STATUS_CONFLICT,
+                               STATUS_OK);
 }
 
 SQL_TEST("6", 0, an_optimistic_batch_fails_if_its_index_or_storage_is_gone) {
-    merge_optimistically_after(client, "DROP INDEX built", STATUS_CONFLICT);
-    merge_optimistically_after(client, "TRUNCATE t", STATUS_CONFLICT);
-    merge_optimistically_after(client, "DROP TABLE t", STATUS_CONFLICT);
+    merge_optimistically_after(client, "DROP INDEX built", STATUS_CONFLICT, STATUS_CONFLICT);
+    merge_optimistically_after(client, "TRUNCATE t", STATUS_CONFLICT, STATUS_CONFLICT);
+    merge_optimistically_after(client, "DROP TABLE t", STATUS_CONFLICT, STATUS_CONFLICT);
 }
 
 /* Row 4 is older than the snapshot but not in the batch, like a row beyond the end of the walk. */
@@ -216,7 +219,8 @@ SQL_TEST("6", 0, an_optimistic_batch_does_not_overwrite_the_unique_entry_of_anot
     query_succeeds(client, "COMMIT");
     old.batch.snapshot = later.batch.snapshot;
     assert_int_not_equal(STATUS_OK, merge_optimistically(client, old.batch));
-    assert_status(STATUS_INVALID, sql_entry_merge(&client->session->context, &old.batch, &error));
+    assert_status(STATUS_INVALID,
+                  sql_entry_merge(&client->session->context, &old.batch, &(size_t){0}, &error));
     assert_string_equal("23505", error.sqlstate);
     free_snapshot(&later);
     free_snapshot(&old);

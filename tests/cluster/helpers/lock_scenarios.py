@@ -49,7 +49,12 @@ class Sessions:
         if expected == "waits":
             until("the statement waits", lambda: future.done() or self.is_blocked(name), every_s=0.002)
             assert not future.done(), f"it did not wait: {future.result()}"
-        elif expected == "job":  # the statement's job waits for a lock, in a session of its own
+        elif expected.startswith("waits for "):
+            waiter, holder = (self.connections[each].pid for each in (name, expected.split()[-1]))
+            blocked = f"SELECT {holder} = ANY (pg_blocking_pids({waiter}))"
+            until(expected, lambda: future.done() or answer(self.observer, blocked) == "t", every_s=0.002)
+            assert not future.done(), f"it did not wait: {future.result()}"
+        elif expected == "job":  # the statement's job waits for a lock
             blocked = "SELECT count(*) FROM pg_stat_activity WHERE cardinality(pg_blocking_pids(pid)) > 0"
             until("the job waits", lambda: future.done() or answer(self.observer, blocked) != "0", every_s=0.002)
             assert not future.done(), f"it did not wait: {future.result()}"

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "feature_level.h"
 #include "harness.h"
 #include "mem.h"
 #include "sim_checker.h"
@@ -42,6 +43,9 @@ static const struct change {
      "ALTER TABLE c DROP CONSTRAINT fk", "q NOT IN (SELECT id FROM p)"},
     {"ALTER TABLE c ADD g bigint GENERATED ALWAYS AS (id + p) STORED", "ALTER TABLE c DROP g",
      "to_jsonb(c) ? 'g' AND (to_jsonb(c) ->> 'g')::int IS DISTINCT FROM id + p"},
+    {"ALTER TABLE c ADD r float8 NOT NULL DEFAULT random() UNIQUE", "ALTER TABLE c DROP r",
+     "to_jsonb(c) -> 'r' = 'null'"},
+    {"GRANT SELECT ON c, p TO PUBLIC", "REINDEX TABLE c", NULL},
     {"ANALYZE c", "TRUNCATE c", NULL},
 };
 
@@ -257,6 +261,8 @@ static struct world *open_world(uint64_t seed) {
     sim_cluster_prepare(&world->cluster, &(struct sim_options){.seed = seed}, NODES);
     for (uint64_t node = 1; node <= NODES && seed % 2 == 0; node++)
         world->cluster.options[node].range_size_bytes = 8000;
+    for (uint64_t node = 1; node <= NODES && seed % 3 == 0; node++) /* where no fence spares */
+        world->cluster.options[node].max_feature_level = FEATURE_LEVEL_8;
     sim_cluster_form(&world->cluster);
     sim_client_init(&world->observer, &world->cluster);
     sim_client_init(&world->migrator.client, &world->cluster);
