@@ -60,7 +60,7 @@ def steps_of(output: str) -> list[list[Frame]]:
                 frame, previous_ms = {}, round(json.loads(state)["ms"])
             steps.append([])
         elif tag == "line":
-            frame.update({} if text.startswith("=") else {"line": text})
+            frame.update({} if text.startswith(("=", "!=")) else {"line": text})
         elif tag != "state":
             frame[tag] = frame.get(tag, "") + text + "\n"
         elif len(steps) == 1:

@@ -468,6 +468,18 @@ static enum status do_expect(struct live *live, const char *rest, struct error *
     return STATUS_OK;
 }
 
+static enum status do_forbid(struct live *live, const char *rest, struct error *error) {
+    if (*rest == '\0') return error_set(error, STATUS_INVALID, "!= TEXT");
+    live_terminal_forbid(live, rest);
+    return STATUS_OK;
+}
+
+static enum status do_caption(struct live *live, const char *rest, struct error *error) {
+    (void)rest, (void)error;
+    buf_clear(&live->terminal.forbidden);
+    return STATUS_OK;
+}
+
 static enum status do_stop(struct live *live, const char *rest, struct error *error) {
     (void)rest, (void)error;
     if (live->foreground && live->foreground->state != SESSION_QUIET)
@@ -488,12 +500,13 @@ enum status live_do(struct live *live, const char *line, struct error *error) {
                     {"draw", do_draw},       {"show", do_show},   {"versions", do_versions},
                     {"keys", do_keys},       {"cache", do_cache}, {"watch", do_watch},
                     {"cluster", do_cluster}, {"run", do_run},     {"=", do_expect},
-                    {"stop", do_stop}};
+                    {"!=", do_forbid},       {"#", do_caption},   {"stop", do_stop}};
     struct slice name = take_word(&line);
     /* An expectation is about what has been said since the command before it. The page watches at
      * moments of its own choosing. */
-    if (!is_word(name, "=") && !is_word(name, "watch") && live->terminal.expected.len == 0)
-        buf_clear(&live->terminal.heard);
+    bool is_command = !is_word(name, "=") && !is_word(name, "!=") && !is_word(name, "#") &&
+                      !is_word(name, "watch");
+    if (is_command && live->terminal.expected.len == 0) buf_clear(&live->terminal.heard);
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)
         if (is_word(name, commands[i].name)) return commands[i].run(live, line, error);
     return error_set(error, STATUS_INVALID, "there is no command \"%.*s\"", (int)name.len,

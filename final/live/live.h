@@ -18,7 +18,8 @@
 #include "buf.h"
 #include "status.h"
 
-/* The terminal says this when the text of a line "= TEXT" has not come within a minute. */
+/* The terminal says this when the text of a line "= TEXT" has not come within a minute, and when
+ * that of a line "!= TEXT" does come. */
 #define LIVE_NOT_SEEN "The lesson expected something that has not happened"
 
 struct live;

@@ -19,6 +19,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
   const STONES = 5; // shown of each log: the newest
   const PACE = 1 / 3, SLOW_PACE = 1 / 25; // virtual time for each moment that passes here
   const LABEL_PACE = 1 / 160; // while a message with a label is on its way, so that it can be read
+  const HELD_WAY = 0.36, STILL_WAY = 0.7; // how far along its link a message stands: behind a cut, and with reduced motion
   const TIMEOUT_MAX_MS = 500; // of an election: a full bar
   const PATIENCE_MS = 1200; // for an answer; then time runs as on a real machine
   const HURRY_AFTER_MS = 4000, HURRIED_PACE = 3; // and then faster
@@ -54,6 +55,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
     const steps = [{ say: "", lines: [] }];
     for (const line of text.split("\n").map((each) => each.trim()).filter(Boolean)) {
       const last = steps[steps.length - 1];
+      if (line.startsWith("!=")) continue; // only the tests and the recorder check these: a reader may cause anything
       if (!line.startsWith("#")) last.lines.push(line);
       else if (last.say && !last.lines.length) last.say += " " + line.slice(1).trim();
       else steps.push({ say: line.slice(1).trim(), lines: [] });
@@ -375,9 +377,9 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
     }
 
     /* A dot takes as long as its message, but at normal pace no less than one can see. Behind a cut it waits. A label moves in
-     * simulated time, so that it arrives when its message takes effect. */
+     * simulated time, so that it arrives when its message takes effect. With reduced motion, a message stands still near its
+     * receiver for that time. */
     showMessages(now) {
-      if (still.matches) return;
       for (const [number, from, to, sent, arrives, bytes, name] of this.state.messages) {
         if (!from || !to || this.flying.has(number)) continue;
         const wire = this.wires[`${Math.min(from, to)}${Math.max(from, to)}`];
@@ -392,12 +394,13 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       const held = new Set(this.state.messages.filter((each) => each[4] < 0).map((each) => each[0]));
       for (const [number, each] of this.flying) {
         let way = each.label ? (this.state.ms - each.born) / (each.arrives - each.born) : (now - each.born) / each.took;
-        if (each.held && held.has(number)) way = Math.min(way, 0.36);
+        if (each.held && held.has(number)) way = Math.min(way, HELD_WAY);
         if (way >= 1 || !each.wire.curve) {
           each.dot.remove();
           this.flying.delete(number);
           continue;
         }
+        if (still.matches) way = each.held ? HELD_WAY : STILL_WAY;
         const [x, y] = this.pointOn(each.wire.curve, each.back ? 1 - way : way);
         each.dot.setAttribute("transform", `translate(${x} ${y})`);
       }

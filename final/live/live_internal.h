@@ -39,6 +39,7 @@ struct live_terminal {
     struct buf text, log; /* for the caller of live.h */
     struct buf heard;     /* the lines of both since the last command, less those looked at */
     struct buf expected;  /* empty: nothing is */
+    struct buf forbidden; /* until the next caption, a text in each line */
     uint64_t give_up_ns;
 };
 
@@ -119,6 +120,7 @@ void live_say(struct live *live, const char *name, struct slice text);
 /* For the log of the simulation, with the terminal as its argument. */
 void live_terminal_log(void *arg, struct slice line);
 void live_terminal_expect(struct live *live, const char *text);
+void live_terminal_forbid(struct live *live, const char *text);
 void live_terminal_look(struct live *live);
 void live_terminal_deinit(struct live_terminal *terminal);
 

@@ -3,7 +3,10 @@
  * A line "= TEXT" is met by the next line of the terminal or of the nodes' logs that has TEXT in
  * it, as whole words. A run of blanks counts as one, and "..." stands for anything. Lines that it
  * passes over are gone, so several expectations are met in their order. A line of the log that
- * meets one is repeated in the terminal, where the reader is looking. */
+ * meets one is repeated in the terminal, where the reader is looking.
+ *
+ * A line "!= TEXT" matches in the same way, and fails if such a line comes before the next
+ * caption. */
 #include <string.h>
 
 #include "live_internal.h"
@@ -26,32 +29,6 @@ static void append_squeezed(struct buf *out, struct slice text) {
     for (size_t i = 0; i < text.len; i++)
         if (i == 0 || text.data[i] != ' ' || text.data[i - 1] != ' ')
             buf_append_byte(out, text.data[i]);
-}
-
-static void hear(struct live_terminal *terminal, struct slice lines) {
-    if (terminal->heard.len > HEARD_MAX_BYTES) buf_clear(&terminal->heard);
-    append_squeezed(&terminal->heard, lines);
-}
-
-void live_say(struct live *live, const char *name, struct slice text) {
-    struct buf *out = &live->terminal.text;
-    while (text.len > 0) {
-        size_t start = out->len;
-        if (*name != '\0') buf_printf(out, "%s: ", name);
-        buf_append_slice(out, live_take_line(&text));
-        buf_append_byte(out, '\n');
-        hear(&live->terminal, slice_from(buf_slice(out), start));
-    }
-}
-
-void live_terminal_log(void *arg, struct slice line) {
-    struct live_terminal *terminal = arg;
-    if (memmem(line.data, line.len, NO_ZONES, strlen(NO_ZONES))) return;
-    buf_append_slice(&terminal->log, line);
-    while (line.len > 0 && line.data[0] != ' ') /* its time */
-        line = slice_from(line, 1);
-    hear(terminal, SLICE_LITERAL(FROM_THE_LOG));
-    hear(terminal, line);
 }
 
 static bool is_inside_a_word(struct slice line, size_t at) {
@@ -79,12 +56,54 @@ static bool line_has(struct slice line, struct slice pattern) {
     }
 }
 
+static void check_forbidden(struct live_terminal *terminal, struct slice line) {
+    for (struct slice rest = buf_slice(&terminal->forbidden); rest.len > 0;) {
+        struct slice text = live_take_line(&rest);
+        if (line_has(line, text))
+            buf_printf(&terminal->text, LIVE_NOT_SEEN ": a step without \"%.*s\"\n", (int)text.len,
+                       (const char *)text.data);
+    }
+}
+
+static void hear(struct live_terminal *terminal, struct slice lines) {
+    if (terminal->heard.len > HEARD_MAX_BYTES) buf_clear(&terminal->heard);
+    size_t start = terminal->heard.len;
+    append_squeezed(&terminal->heard, lines);
+    check_forbidden(terminal, slice_from(buf_slice(&terminal->heard), start));
+}
+
+void live_say(struct live *live, const char *name, struct slice text) {
+    struct buf *out = &live->terminal.text;
+    while (text.len > 0) {
+        size_t start = out->len;
+        if (*name != '\0') buf_printf(out, "%s: ", name);
+        buf_append_slice(out, live_take_line(&text));
+        buf_append_byte(out, '\n');
+        hear(&live->terminal, slice_from(buf_slice(out), start));
+    }
+}
+
+void live_terminal_log(void *arg, struct slice line) {
+    struct live_terminal *terminal = arg;
+    if (memmem(line.data, line.len, NO_ZONES, strlen(NO_ZONES))) return;
+    buf_append_slice(&terminal->log, line);
+    while (line.len > 0 && line.data[0] != ' ') /* its time */
+        line = slice_from(line, 1);
+    hear(terminal, SLICE_LITERAL(FROM_THE_LOG));
+    hear(terminal, line);
+}
+
 void live_terminal_expect(struct live *live, const char *text) {
     struct live_terminal *terminal = &live->terminal;
     buf_clear(&terminal->expected);
     append_squeezed(&terminal->expected, scan_trim(slice_of_string(text)));
     terminal->give_up_ns = live_now_ns(live) + EXPECTATION_LIMIT_NS;
     live_terminal_look(live);
+}
+
+void live_terminal_forbid(struct live *live, const char *text) {
+    append_squeezed(&live->terminal.forbidden, scan_trim(slice_of_string(text)));
+    buf_append_byte(&live->terminal.forbidden, '\n');
 }
 
 void live_terminal_look(struct live *live) {
@@ -110,4 +129,5 @@ void live_terminal_deinit(struct live_terminal *terminal) {
     buf_deinit(&terminal->log);
     buf_deinit(&terminal->heard);
     buf_deinit(&terminal->expected);
+    buf_deinit(&terminal->forbidden);
 }

@@ -69,7 +69,7 @@
       this.position = this.budgetMs = 0; // the next frame, and the simulated time since the one before it
       this.ended = step > count || !this.steps[step].lines.length;
       this.readUntil = this.ended ? 0 : this.clock + this.steps[step].say.length * READING_MS_PER_LETTER;
-      this.place.textContent = this.ended ? "The end" : `Step ${step} of ${count}`;
+      this.place.textContent = this.ended ? "The end" : `Step ${step} of ${this.lastStep - 1}`;
       this.slider.value = step;
       this.play(false);
       if (step <= count) this.offer();

@@ -248,6 +248,18 @@ TEST("1", 0, expectation_does_not_see_what_was_said_before_the_last_command) {
     live_free(live);
 }
 
+TEST("1", 0, forbidden_text_fails_until_the_next_caption) {
+    struct live *live = live_new(SEED);
+    say(live, "!= slate");
+    say(live, "!= gra...e");
+    assert_false(says(live, "sql 1 SELECT 'slates'", LIVE_NOT_SEEN));
+    assert_true(says(live, "sql 1 SELECT 'slate'", LIVE_NOT_SEEN ": a step without \"slate\""));
+    assert_true(says(live, "sql 1 SELECT 'granite'", LIVE_NOT_SEEN));
+    say(live, "# The next step.");
+    assert_false(says(live, "sql 1 SELECT 'slate'", LIVE_NOT_SEEN));
+    live_free(live);
+}
+
 TEST("1", 0, time_stops_at_the_event_that_was_expected) {
     struct live *live = with_stones();
     answer(live, "split /101/1/2");
@@ -392,14 +404,13 @@ static void play(struct reading *reading, const char *line) {
     if (reading->prints) printf(">>> %s\n", line);
     if (line[0] == '#') {
         live_run(reading->live, reading->pause_ms * NS_PER_MS);
-        return;
-    }
-    if (line[0] != '=') end_command(reading, line);
+    } else if (line[0] != '=')
+        end_command(reading, line);
     if (line[0] == '=' && strstr(line, "ERROR")) reading->error_expected = true;
     if (live_do(reading->live, line, &error) != STATUS_OK) complain(reading, line, error.message);
     wait_for_line(reading);
     if (live_is_asking(reading->live)) complain(reading, line, "There is no answer");
-    if (has_said(reading, LIVE_NOT_SEEN)) complain(reading, line, "That was not said");
+    if (has_said(reading, LIVE_NOT_SEEN)) complain(reading, line, "That is not what happened");
 }
 
 /* Plays what stands in the file between lines that begin with `opening` and `closing`. */

@@ -7,7 +7,8 @@
  *   log     a line of the nodes' logs
  *   state   the JSON of live_state, which ends a frame
  *
- * It fails if a command is refused, or if an answer or an expected text does not arrive. */
+ * It fails if a command is refused, if an answer or an expected text does not arrive, or if a
+ * forbidden text does. */
 #include <stdio.h>
 #include <string.h>
 
@@ -50,8 +51,8 @@ static enum status record_for(struct live *live, int duration_ms, struct error *
 static enum status play(struct live *live, const char *line, struct error *error) {
     if (line[0] == '#') TRY(record_for(live, PAUSE_MS, error));
     printf("line %s\n", line);
-    if (line[0] == '#') return STATUS_OK;
     TRY(live_do(live, line, error));
+    if (line[0] == '#') return STATUS_OK;
     TRY(print_frame(live, error));
     return record_for(live, 0, error);
 }
