@@ -122,6 +122,11 @@ def with_clear_labels(body):
     return re.sub(r'<g id="[^"]*" class="edge">.*?</g>', moved, body, flags=re.S)
 
 
+def with_leading_spaces(body):
+    """Text that follows bold text in a line is an element of its own, whose leading space a browser would drop."""
+    return re.sub(r'(<text text-anchor="start"[^>]*>) (?=[^<]*\w)', r"\1&#160;", body)
+
+
 def stamp(source):
     """What a picture is made from, as its first line records it."""
     style = repr((DEFAULTS, FONTS, LABEL_SHIFT, style_sheet()))
@@ -153,7 +158,7 @@ def render(source, name):
     head = head.replace(' xmlns:xlink="http://www.w3.org/1999/xlink"', "")
     for font, family in FONTS.items():
         body = body.replace(f'font-family="{font}"', f'font-family="{family}"')
-    body = with_clear_labels(body)
+    body = with_leading_spaces(with_clear_labels(body))
     group = head.index("<g ")
     return (f"<!-- Rendered by `make diagrams` from {source_file(name)}; do not edit. {stamp(source)} -->\n"
             f"{head[:group]}<title>{title if title != '%3' else name}</title>\n{style_sheet()}\n"

@@ -17,6 +17,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import blocks
 import book_check
 import book_nav
 import book_page
@@ -28,6 +29,8 @@ import layout
 import recording
 import route
 from chapter import Chapter, Trouble, with_holes
+from links import slug
+from pages import Page
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, "build")
@@ -38,6 +41,8 @@ CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
 PICTURES = (".svg", ".png")
+WALKTHROUGH = "exercises/project/walkthrough/"
+TESTS_BLOCK = "<!-- table: tests -->"
 COVER = {"cover": True, "hide": ["navigation", "toc"]}  # see site/main.html
 
 CONFIG = """\
@@ -74,7 +79,7 @@ markdown_extensions:
   - md_in_html
   - tables
   - sane_lists
-  - smarty
+  - smarty: {{smart_dashes: false}}
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify {{kwds: {{case: lower}}}}
@@ -107,18 +112,53 @@ def without_introduction(readme):
     return readme[readme.index("\n## "):]
 
 
+@functools.cache
+def next_steps():
+    """Each page of the project's walkthrough that ends with "Next", and where that leads."""
+    found = {}
+    for page in written_pages():
+        if page.startswith(WALKTHROUGH) and (link := re.search(r"^Next: \[.*\]\((.*)\)", read(page), re.M)):
+            found[page] = WALKTHROUGH + link[1]
+    return found
+
+
+@functools.cache
+def footer_title(page):
+    if page in route.lessons():
+        return f"Lesson {route.place(page)}: {blocks.bare_title(Page(page))}"
+    return book_nav.chapter_title(title_of(page))
+
+
 def footer_links(page):
-    """Front matter that makes the footer's Previous and Next follow the course; see site/main.html."""
+    """Front matter that makes the footer's Previous and Next agree with the page's own "Next"; see site/main.html."""
     if page == "README.md":
         targets = {"next_page": route.FIRST_PAGE}
     elif page in route.stops():
-        targets = {"next_page": route.next_page(page),
-                   "previous_page": next((path for path in route.stops() if route.next_page(path) == page), None)}
+        targets = {"next_page": route.next_page(page), "previous_page": route.previous_page(page)}
+    elif page in next_steps():
+        previous = next((step for step, following in next_steps().items() if following == page), WALKTHROUGH + "README.md")
+        targets = {"next_page": next_steps()[page], "previous_page": previous}
     else:
         return {}
-    links = {name: {"url": book_search.address_of(path), "title": book_nav.chapter_title(title_of(path))}
-             for name, path in targets.items() if path}
+    links = {name: {"url": book_search.address_of(path), "title": footer_title(path)} for name, path in targets.items() if path}
     return {"footer": links}
+
+
+def settings_of(page):
+    """Only a page that one works through becomes the reader's place (site/book.js); one for looking things up does not."""
+    return {**footer_links(page), "is_place": page in route.stops() or page.startswith(book_nav.PROJECT)}
+
+
+def with_link_to_hints(page, text):
+    """A lesson's tasks end with a link to its hints. In a terminal, `make hint` shows them."""
+    lesson = Page(page, text)
+    if not lesson.is_lesson:
+        return text
+    chapter = Chapter(lesson.chapter)
+    hints = f"{chapter.exercise}/hints.md"
+    title = next(title for _, _, title in Page(hints).headings if title.startswith(f"Lesson {chapter.number}.{lesson.lesson}:"))
+    link = f"{os.path.relpath(hints, os.path.dirname(page))}#{slug(title)}"
+    return text.replace(TESTS_BLOCK, f"If you are stuck, there are [three hints]({link}).\n\n{TESTS_BLOCK}")
 
 
 def front_matter(settings):
@@ -250,6 +290,7 @@ class Book:
         places = dict(book_nav.places(self.navigation()))
         for page in self.pages:
             text = book_snippets.with_snippets(read(page)) if "/walkthrough/" in page else read(page)
+            text = with_link_to_hints(page, text)
             if self.repo_url:
                 text = text.replace("You need a clone of Cairn", f"You need a clone of Cairn (`git clone {self.repo_url}`)")
             if page == "README.md":
@@ -257,7 +298,7 @@ class Book:
                 self.write(page, front_matter({**COVER, **footer_links(page)}) + text)
             else:
                 text = book_place.with_place(page, places[page], book_page.Page(self, page).convert(text))
-                self.write(page, front_matter(footer_links(page)) + text)
+                self.write(page, front_matter(settings_of(page)) + text)
         self.made[book_nav.GALLERY] = book_page.Page(self, book_nav.GALLERY).convert(self.gallery())
         for page, text in self.made.items():
             self.write(page, book_place.with_place(page, places.get(page, "Source code"), text) if page.endswith(".md") else text)

@@ -5,6 +5,7 @@ a list or a table. Fences: what stands behind the language is for other tools. C
 page, a source file or a folder, lead to a page that is made for it. Diagrams come in two forms, one for each theme.
 """
 import html
+import itertools
 import os
 import re
 
@@ -17,6 +18,9 @@ ITEM = re.compile(r"^( *)([-*+]|\d+[.)])( +)(?=\S)")
 PROMPT = re.compile(r"^(\$ |\w+(?:[=>-]?)> |\(gdb\) |node \d> )(.*)$")
 LINK = re.compile(r"(!?)\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^()\s]+)(\s+\"[^\"]*\")?\)")
 SCENARIO = re.compile(r"^(?:<!-- caption: (?P<caption>.*?) -->\n)?<!-- live\n(?P<script>.*?)\n-->\n", re.M | re.S)
+CODE_SPAN = r"(?<!`)(?P<ticks>`+)(?!`)(?:(?!\n\n).)*?(?<!`)(?P=ticks)(?!`)"
+CELL_MAX = 40  # characters; a longer one is a sentence
+SHORT_LINE_MAX = 30  # it fits any screen
 DARK = re.compile(r"@media \(prefers-color-scheme:dark\)\{(.*)\}</style>", re.S)
 
 
@@ -30,11 +34,20 @@ def opening(match, above):
     return f"{indent}{marks}{language}" + (f' title="{title}"' if title else "")
 
 
+def is_row(line):
+    """Whether it looks like a row of psql's tables, or has three or more short cells with gaps between them."""
+    cells = re.split(r"  +", line.strip())
+    return bool(re.search(r" \|( |$)|-\+-", line)) or len(cells) > 2 and max(map(len, cells)) <= CELL_MAX
+
+
 def printed(lines):
-    """The output of one command. If it has columns, it scrolls on a narrow screen instead of wrapping (book.css)."""
-    text = html.escape("".join(f"{line}\n" for line in lines))
-    has_columns = sum(bool(re.search(r" \| |-\+-|\S  +\S", line)) for line in lines) > 1
-    return f'<span class="columns">{text}</span>' if has_columns else text
+    """The output of one command. On a narrow screen its tables scroll, and all other lines wrap (book.css)."""
+    parts = []
+    for _, run in itertools.groupby(lines, key=lambda line: is_row(line) or len(line) <= SHORT_LINE_MAX):
+        run = list(run)
+        text = html.escape("".join(f"{line}\n" for line in run))
+        parts.append(f'<span class="columns">{text}</span>' if sum(map(is_row, run)) > 1 else text)
+    return "".join(parts)
 
 
 def transcript(lines):
@@ -90,9 +103,15 @@ class Lists:
 
 
 def without_comments(text):
-    """A comment that has a line to itself goes with its line."""
-    text = re.sub(r"^<!--.*?-->[ \t]*\n", "", text, flags=re.S | re.M)
-    return re.sub(r"<!--.*?-->", "", text, flags=re.S)
+    """A comment that has a line to itself goes with its line. One in a span of code is text, and stays."""
+    comment = r"<!--(?:(?!-->).)*-->"
+    return re.sub(rf"(?P<code>{CODE_SPAN})|^{comment}[ \t]*\n|{comment}", lambda match: match["code"] or "", text,
+                  flags=re.S | re.M)
+
+
+def with_bare_pipes(row):
+    """In a table's spans of code, GitHub needs `\\|` for a pipe, and Python-Markdown would print the backslash."""
+    return re.sub(CODE_SPAN, lambda span: span[0].replace("\\|", "|"), row)
 
 
 def pieces(text):
@@ -138,6 +157,8 @@ def normalized(text):
             continue
         out, before = [], ""
         for line in lines:
+            if line.lstrip().startswith("|"):
+                line = with_bare_pipes(line)
             starts_list = ITEM.match(line) and not lists.columns
             starts_table = line.startswith("|") and not before.startswith("|")
             if before.strip() and (starts_list or starts_table):
@@ -207,7 +228,7 @@ class Page:
                 return self.picture(restore(words), target)
             return keep(f"{image}[{restore(words)}]({self.resolve(target)}{title or ''})")
 
-        hidden = re.sub(r"(?<!`)(`+)(?!`)(?:(?!\n\n).)*?(?<!`)\1(?!`)", lambda match: keep(match.group(0)), text, flags=re.S)
+        hidden = re.sub(CODE_SPAN, lambda match: keep(match.group(0)), text, flags=re.S)
         # Python-Markdown takes the apostrophe behind a link or a span of code for an opening quote.
         return restore(re.sub(r"(?<=[\0*])'(?=\w)", "\u2019", LINK.sub(link, hidden)), self.code)
 

@@ -37,6 +37,7 @@ def stops() -> dict[str, Stop]:
     return {stop.path: stop for stop in found}
 
 
+@functools.cache
 def lessons() -> list[str]:
     """The pages of the required lessons, in order."""
     return [Chapter(number).lesson(step) for number, steps in ROUTE.items() for step in steps]
@@ -61,6 +62,12 @@ def next_page(path: str) -> str | None:
     if later and is_optional(path) and later[0].chapter == stops()[path].chapter:
         return later[0].path
     return next_required(path)
+
+
+def previous_page(path: str) -> str | None:
+    """The page whose "Next" leads here. None leads to the first of several optional pages, so the numbers decide."""
+    earlier = list(stops())[:list(stops()).index(path)]
+    return next((page for page in earlier if next_page(page) == path), earlier[-1] if earlier else None)
 
 
 def skipped_by_next(path: str) -> list[Stop]:

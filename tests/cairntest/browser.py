@@ -29,6 +29,7 @@ class Browser:
         started = next(line for line in self.driver.stdout if "successfully on port" in line)
         self.address = "http://127.0.0.1:" + re.search(r"on port (\d+)", started).group(1)
         options = {"args": ["--headless=new", "--no-sandbox", "--disable-gpu", f"--window-size={width},{height}",
+                            "--disable-background-networking", "--disable-component-update", "--disable-quic",
                             f"--user-data-dir={self.profile}"]}
         if width < 600:
             options["mobileEmulation"] = {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 2}}

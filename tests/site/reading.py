@@ -1,6 +1,7 @@
 """The book in a browser: its first screen, its width on a phone, and its search."""
 import json
 import os
+import re
 
 from cairntest.browser import Browser
 
@@ -81,8 +82,88 @@ def search_puts_a_definition_before_its_mentions(site):
                             ("WAL", "01-wal/2-"), ("leases", "04-raft/8-leases.html")):
             results_for(browser, query)
             first = browser.script("return document.querySelector('.search li a').href")
-            assert page in first, (query, first)
+            assert page in re.sub(r"\?[^#]*", "", first), (query, first)
         assert "quorum a set of nodes" in results_for(browser, "quorum")[1]
+        return browser.complaints()
+
+
+def a_search_result_opens_at_its_marked_match(site):
+    shown = """const marks = [...document.querySelectorAll('mark.found')], box = marks[0].getBoundingClientRect();
+        return [marks.map((mark) => mark.textContent).join(''),
+                box.top > 48 && box.bottom < innerHeight && box.height > 0]"""
+    for size in (390, 844), (1280, 800):
+        with Browser(*size) as browser:
+            browser.open(os.path.join(site, "index.html"))
+            for query in "->>", "40001", "wal_sync_blocking", "split vote", "--max-connections":
+                browser.click(".open-search")
+                results_for(browser, query)
+                browser.script("document.querySelectorAll('mark.found').forEach((mark) => mark.className = '')")
+                browser.click(".search li a")
+                browser.wait("document.querySelector('mark.found')", f"a mark on {query}")
+                text, is_visible = browser.script(shown)
+                assert is_visible and (query.lstrip("-") in " ".join(text.lower().split())), (query, text, is_visible)
+            if complaints := browser.complaints():
+                return complaints
+    return []
+
+
+def every_search_result_has_an_excerpt(site):
+    with Browser() as browser:
+        browser.open(os.path.join(site, "index.html"))
+        browser.click(".open-search")
+        for query in "release", "hints", "changelog", "lesson", "questions", "stage", "one way to write", "||":
+            assert results_for(browser, query), query
+            excerpts = browser.script("return [...document.querySelectorAll('.search li p')].map((p) => p.textContent)")
+            assert all(excerpt.strip("… ") for excerpt in excerpts), query
+        return browser.complaints()
+
+
+def code_in_a_fold_wraps_with_its_indent_and_is_not_cut_off(site):
+    faults = """for (const fold of document.querySelectorAll('details')) fold.open = true;
+        const left = (line, which) => { const range = new Range(); range.selectNodeContents(line);
+                                        return [...range.getClientRects()].at(which).left; };
+        const wrapped = [...document.querySelectorAll('details code .wraps')].filter((line) => line.offsetHeight > 25);
+        const boxes = [...document.querySelectorAll('details pre > code')];
+        return [wrapped.length, wrapped.filter((line) => left(line, -1) <= left(line, 0)).length,
+                boxes.filter((code) => code.scrollWidth > code.clientWidth).length]"""
+    for width in 390, 1280:
+        with Browser(width, 844) as browser:
+            browser.open(os.path.join(site, "exercises", "04-raft", "hints.html"))
+            wrapped, unindented, cut_off = browser.script(faults)
+            assert (wrapped > 0 or width > 390) and unindented == cut_off == 0, (width, wrapped, unindented, cut_off)
+    return []
+
+
+def code_keeps_its_lines_on_the_screen_and_in_a_copy(site):
+    with Browser(1920, 1080) as browser:
+        browser.open(os.path.join(site, "lib", "env.h.html"))
+        copied, lines = browser.script("""const code = document.querySelector('article pre > code');
+            getSelection().selectAllChildren(code);
+            return [getSelection().toString(), code.children.length]""")
+        with open("lib/env.h", encoding="utf-8") as file:
+            source = file.read().splitlines()
+        assert (copied.splitlines(), lines) == (source, len(source)), (lines, copied[:500])
+        return browser.complaints()
+
+
+def only_a_page_of_the_course_becomes_the_readers_place(site):
+    lesson = "chapters/04-raft/1-elections.html"
+    with Browser() as browser:
+        for page in lesson, "final/docs/sql.html", "exercises/04-raft/hints.html":
+            browser.open(os.path.join(site, page))
+            browser.script("scrollTo(0, document.documentElement.scrollHeight)")
+            browser.wait(f"__md_get('read')?.['{page}']", "the end of the page")
+        browser.open(os.path.join(site, "index.html"))
+        assert lesson in browser.script("return document.querySelector('.resume').href")
+        return browser.complaints()
+
+
+def a_stacked_table_names_all_its_columns(site):
+    with Browser(390, 844) as browser:
+        browser.open(os.path.join(site, "final", "docs", "metrics.html"))
+        names = browser.script("""return [...document.querySelector('[data-stacked] tbody tr').cells]
+            .map((cell) => getComputedStyle(cell, '::before').content)""")
+        assert names == ['"metric"', '"type"', '"meaning"'], names
         return browser.complaints()
 
 
@@ -94,7 +175,7 @@ def a_table_in_a_transcript_keeps_its_columns_on_a_phone(site):
             Math.round(table.clientHeight / parseFloat(getComputedStyle(table).lineHeight)),
             table.scrollWidth > table.clientWidth])""")
         assert any(scrolls for _, _, scrolls in tables), tables
-        assert all(lines == shown for lines, shown, _ in tables), tables
+        assert all(shown == lines + (1 if scrolls else 0) for lines, shown, scrolls in tables), tables  # a line says so
         return browser.complaints()
 
 
@@ -141,7 +222,10 @@ def code_has_enough_contrast_in_both_themes(site):
 
 TESTS = [first_screen_has_one_button_that_begins_the_course, every_page_fits_a_phone,
          search_puts_a_definition_before_its_mentions, a_table_in_a_transcript_keeps_its_columns_on_a_phone,
-         a_tap_enlarges_a_diagram_on_a_phone,
+         a_tap_enlarges_a_diagram_on_a_phone, a_search_result_opens_at_its_marked_match,
+         every_search_result_has_an_excerpt,
+         code_in_a_fold_wraps_with_its_indent_and_is_not_cut_off, only_a_page_of_the_course_becomes_the_readers_place,
+         a_stacked_table_names_all_its_columns, code_keeps_its_lines_on_the_screen_and_in_a_copy,
          search_ranks_phrases_first_and_solutions_last, the_menu_shows_the_current_page,
          the_footer_leads_from_the_last_lesson_to_the_next_chapter,
          code_has_enough_contrast_in_both_themes]

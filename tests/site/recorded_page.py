@@ -61,6 +61,31 @@ def every_recording_shows_what_its_scenario_expects_on_a_phone(site):
         return browser.complaints()
 
 
+def last_step_is_counted_as_the_last(site):
+    with Browser() as browser:
+        open_recording(browser, Path(site, "index.html"))
+        last = browser.script(f"""let last;
+            while ({PLACE} !== 'The end') {{ last = {PLACE}; document.querySelector('.controls .step').click(); }}
+            return last""")
+        assert re.fullmatch(r"Step (\d+) of \1", last), last
+        return browser.complaints()
+
+
+def messages_stand_still_with_reduced_motion(site):
+    with Browser() as browser:
+        browser.call("/goog/cdp/execute", {"cmd": "Emulation.setEmulatedMedia", "params": {
+            "features": [{"name": "prefers-reduced-motion", "value": "reduce"}]}})
+        open_recording(browser, Path(site, ELECTIONS))
+        browser.type(".controls .play", ENTER)
+        browser.wait(f"{LABELS}.includes('vote?')", "a request for a vote")
+        places = browser.script("""const label = document.querySelector('.message.label');
+            const before = label.getAttribute('transform');
+            return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() =>
+                done([before, label.getAttribute('transform')]))))""")
+        assert places[0] == places[1], places
+        return browser.complaints()
+
+
 def film_in_a_lesson_fits_its_frame_and_ends_at_the_failure(site):
     with Browser(390, 844) as browser:
         browser.open(str(Path(site, ELECTIONS)))
@@ -74,4 +99,5 @@ def film_in_a_lesson_fits_its_frame_and_ends_at_the_failure(site):
 
 
 TESTS = [recording_plays_pauses_steps_and_restarts, every_recording_shows_what_its_scenario_expects_on_a_phone,
+         last_step_is_counted_as_the_last, messages_stand_still_with_reduced_motion,
          film_in_a_lesson_fits_its_frame_and_ends_at_the_failure]

@@ -1,4 +1,4 @@
-/* book.js - fits tables, diagrams and films to the page, and remembers in this browser, and nowhere else, which pages were read to their end
+/* book.js - fits code, tables, diagrams and films to the page, and remembers in this browser, and nowhere else, which pages were read to their end
  * and where the reader is. */
 (() => {
   "use strict";
@@ -8,6 +8,8 @@
   const load = (name, other) => { try { return __md_get(name) ?? other; } catch { return other; } };
   const read = load("read", {});
   const isLesson = /^(chapters|exercises|final)\//.test(path);
+  const isPlace = document.querySelector("meta[name=cairn-place]"); // not a page of the manual, a hint or the like
+  const HANGING_CH = 2, INDENT_MAX_CH = 12;
 
   function mark() {
     for (const link of document.querySelectorAll(".md-nav--primary a.md-nav__link")) {
@@ -20,7 +22,7 @@
 
   function onScroll() {
     const height = document.documentElement.scrollHeight - innerHeight;
-    __md_set("place", { path, title: document.querySelector("h1")?.firstChild?.textContent.trim() || document.title, share: height > 0 ? scrollY / height : 0 });
+    if (isPlace) __md_set("place", { path, title: document.querySelector("h1")?.firstChild?.textContent.trim() || document.title, share: height > 0 ? scrollY / height : 0 });
     const end = document.querySelector(".md-footer");
     if (read[path] || !end || end.getBoundingClientRect().top > innerHeight) return;
     read[path] = 1;
@@ -38,6 +40,38 @@
       const cramped = innerWidth < 600 && names.length > 2 && table.offsetHeight / table.rows.length > CRAMPED_ROW_PX;
       if (cramped || last.getBoundingClientRect().right > edge + 1) table.dataset.stacked = "";
     }
+  }
+
+  /* A text, or a highlighted token such as a comment, in one piece for each of its lines. */
+  function splitAtLines(node) {
+    if (node.className === "columns") return [node];
+    return node.textContent.split(/(?<=\n)/).map((text) => Object.assign(node.cloneNode(), { textContent: text }));
+  }
+
+  /* Makes each line of code a block, so that it wraps to a little more than its own indent. */
+  function indentWrappedLines() {
+    for (const code of document.querySelectorAll("article pre > code:not(:has(.line))")) {
+      const blocks = [];
+      let line = null;
+      for (const part of [...code.childNodes].flatMap(splitAtLines)) {
+        if (part.className === "columns") {
+          blocks.push(part);
+          continue;
+        }
+        if (!line) blocks.push(line = Object.assign(document.createElement("span"), { className: "wraps" }));
+        line.append(part);
+        if (part.textContent.endsWith("\n")) line = null;
+      }
+      for (const block of blocks) block.style.setProperty("--indent", `${Math.min(block.textContent.search(/[^ ]|$/), INDENT_MAX_CH) + HANGING_CH}ch`);
+      code.replaceChildren(...blocks);
+    }
+  }
+
+  /* Phones draw no scroll bars. */
+  function markWhatScrolls() {
+    const boxes = [...document.querySelectorAll("article :is(pre > code, .columns)")];
+    const scrolls = boxes.map((box) => box.scrollWidth > box.clientWidth);
+    boxes.forEach((box, i) => box.toggleAttribute("data-scrolls", scrolls[i]));
   }
 
   const pictureOf = (diagram) => [...diagram.querySelectorAll("img")].find((image) => image.offsetParent);
@@ -62,6 +96,7 @@
   function fit() {
     fitTables();
     fitDiagrams();
+    markWhatScrolls();
   }
 
   /* The theme limits the menu's height some time after the page has loaded. */
@@ -85,6 +120,7 @@
   addEventListener("toggle", fit, true); // a table in a fold has no width until the fold opens
   addEventListener("load", fit);
   addEventListener("click", toggleDiagram);
+  indentWrappedLines();
   showCurrentPageInMenu();
   mark();
   if (isLesson) {

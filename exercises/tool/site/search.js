@@ -1,12 +1,18 @@
 /* search.js - searches the index of book_search.py, which is loaded when the dialog first opens.
  *
  * A page matches if one of its sections has every word of the query. Pages that define the query come before those that only
- * mention it (see tierOf), and the number of mentions decides within a tier. */
+ * mention it (see tierOf), and the number of mentions decides within a tier.
+ *
+ * A result's address names the text that matched, which the page then marks and scrolls to (see showMatch). */
 (() => {
   "use strict";
   const assets = new URL(".", document.currentScript.src);
   const RESULTS_MAX = 30, QUERY_MAX = 100, EXCERPT_BEFORE = 60, EXCERPT_LENGTH = 190;
   const FLAG_OR_SQLSTATE = /^\s*(--[a-z]|(sqlstate\s+)?(?=[a-z]{0,2}\d)[0-9a-z]{5}\s*$)/i;
+  const OPERATOR = "[-+*/<>=~!@#%^&|?:]";
+  const UNSEARCHED = ".headerlink, .crumb, .cairn-live";
+
+  const escaped = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 
   function make(tag, properties, ...children) {
     const element = Object.assign(document.createElement(tag), properties);
@@ -16,12 +22,16 @@
 
   const stemsOf = (text) => (text.match(/[\p{L}\p{N}]+/gu) ?? []).map((word) => word.replace(/(?<=.{3})s$/i, ""));
 
-  /* A word matches at the start of a word, in singular or plural. Punctuation only separates words. */
+  /* A word matches at the start of a word, in singular or plural. Punctuation only separates words, but an operator that stands
+   * alone, such as ->>, matches itself. */
   function patternsOf(query) {
     const stems = stemsOf(query.replace(/^\s*sqlstate\s+(?=\w{5}\s*$)/i, ""));
     const pattern = (source) => new RegExp(`(?<![a-z0-9])${source}[a-z]*`, "gi");
-    const phrase = pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}"));
-    return { words: stems.map(pattern), phrase, term: stems.join(" ").toLowerCase(), isLookUp: FLAG_OR_SQLSTATE.test(query) };
+    const operators = query.split(/\s+/).filter((word) => new RegExp(`^${OPERATOR}+$`).test(word))
+      .map((word) => new RegExp(`(?<!${OPERATOR})${escaped(word)}(?!${OPERATOR})`, "g"));
+    const phrase = operators[0] ?? pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}"));
+    const isLookUp = operators.length > 0 || FLAG_OR_SQLSTATE.test(query);
+    return { words: [...operators, ...stems.map(pattern)], phrase, term: operators.length ? null : stems.join(" ").toLowerCase(), isLookUp };
   }
 
   const count = (text, pattern) => text.match(pattern)?.length ?? 0;
@@ -65,10 +75,57 @@
     return make("p", {}, start ? "… " : "", ...parts.map((part, i) => (i % 2 ? make("mark", {}, part) : part)), " …");
   }
 
-  function result({ page, section: [anchor, heading, text], offset, marked }) {
-    const isTop = heading === page.sections[0][1];
-    return make("li", {}, make("a", { href: new URL(`../${page.address}${isTop ? "" : "#" + anchor}`, assets), onclick: () => dialog.close() },
-      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text || (page.sections[1]?.[2] ?? ""), marked, offset)));
+  /* The parameters for showMatch: the first match in a section from this offset on, and how often that text occurs before it. */
+  function locate([, heading, text], pattern, offset) {
+    const whole = `${heading} ${text}`, from = offset === undefined ? 0 : heading.length + 1 + offset;
+    const match = [...whole.matchAll(pattern)].find(({ index }) => index >= from);
+    return match ? new URLSearchParams({ mark: match[0], skip: whole.slice(0, match.index).split(match[0]).length - 1 }) : "";
+  }
+
+  function result({ page, section, offset, marked }) {
+    const [anchor, heading] = section, isTop = heading === page.sections[0][1];
+    const text = page.sections.slice(page.sections.indexOf(section)).map(([, , each]) => each).find(Boolean) ?? heading;
+    const href = new URL(`../${page.address}?${locate(section, marked, offset)}${isTop ? "" : "#" + anchor}`, assets);
+    const onclick = () => {
+      dialog.close();
+      const isLoaded = href.pathname === location.pathname && href.search === location.search;
+      if (isLoaded) setTimeout(() => showMatch(anchor));
+    };
+    return make("li", {}, make("a", { href, onclick },
+      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text, marked, offset)));
+  }
+
+  /* The text nodes of the page from this element on. */
+  function textsFrom(start) {
+    const walker = document.createTreeWalker(document.querySelector("article"), NodeFilter.SHOW_TEXT), texts = [];
+    walker.currentNode = start;
+    while (walker.nextNode()) if (!walker.currentNode.parentElement.closest(UNSEARCHED)) texts.push(walker.currentNode);
+    return texts;
+  }
+
+  /* Marks the text that the address names, opens the folds around it, and scrolls to it. */
+  function showMatch(anchor) {
+    const parameters = new URLSearchParams(location.search), wanted = parameters.get("mark");
+    if (!wanted) return;
+    for (const old of document.querySelectorAll("mark.found")) old.replaceWith(...old.childNodes);
+    const texts = textsFrom(document.getElementById(anchor) ?? document.querySelector("article"));
+    const matches = texts.map((text) => text.data).join("").matchAll(new RegExp(escaped(wanted).replaceAll(" ", "\\s+"), "g"));
+    const match = [...matches][Number(parameters.get("skip"))];
+    if (!match) return;
+    let start = match.index, end = start + match[0].length;
+    for (const text of texts) {
+      const { length } = text;
+      if (start < length && end > 0) {
+        const range = new Range();
+        range.setStart(text, Math.max(start, 0));
+        range.setEnd(text, Math.min(end, length));
+        range.surroundContents(make("mark", { className: "found" }));
+      }
+      start -= length;
+      end -= length;
+    }
+    for (const fold of document.querySelectorAll("details:has(mark.found)")) fold.open = true;
+    document.querySelector("mark.found").scrollIntoView({ block: "center" });
   }
 
   function search() {
@@ -105,6 +162,8 @@
     make("header", {}, input, make("button", { type: "button", onclick: () => dialog.close() }, "Close")), status, list);
   document.body.append(dialog);
   document.querySelector(".md-header__inner").append(make("button", { className: "open-search", type: "button", onclick: open }, "Search", make("kbd", {}, "/")));
+  const openedAt = decodeURIComponent(location.hash.slice(1)); // the theme changes the address as the page scrolls
+  addEventListener("load", () => showMatch(openedAt));
   addEventListener("keydown", (event) => {
     if (event.key !== "/" || event.target.matches("input[type=text], textarea")) return;
     event.preventDefault();
