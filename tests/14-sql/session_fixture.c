@@ -156,6 +156,9 @@ void client_stop_heartbeats(struct client *client) {
     env_timer_stop(&manager->heartbeat);
 }
 
-void client_lose_locks(struct client *client) { txn_release_locks(client->session->context.txn); }
+void client_lose_locks(struct client *client) {
+    txn_release_locks(client->session->context.txn);
+    txn_withdraw_claims(client->session->context.txn, 0);
+}
 
 void client_hide_table_locks(struct client *client) { client->session->table_locks.count = 0; }

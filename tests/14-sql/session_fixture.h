@@ -41,7 +41,8 @@ void client_close(struct client *client);
 /* What the session answered (sql_printer.h); valid until the next call. On a coroutine. */
 const char *run(struct client *client, const char *script);
 
-/* The leader drops the row locks of the client's open transaction, as after a failover. */
+/* The leader drops the row locks of the client's open transaction, as after a failover below
+ * feature level 9: the commit does not notice, so only its validation protects the rows. */
 void client_lose_locks(struct client *client);
 /* Hides its table locks, as if its node did not answer. Then only the fence protects a table. */
 void client_hide_table_locks(struct client *client);

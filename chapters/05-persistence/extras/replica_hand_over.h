@@ -14,6 +14,10 @@ struct replica_set;
  * a later turn, when every transfer's target has started its election or has failed to within an
  * election timeout. Call this at most once. */
 void replica_set_hand_over(struct replica_set *set, void (*done)(void *arg), void *arg);
+/* Lets a higher layer act first. replica_set_hand_over then only calls `prepare`, which must call
+ * replica_set_finish_hand_over, at once or later. */
+void replica_set_before_hand_over(struct replica_set *set, void (*prepare)(void *arg), void *arg);
+void replica_set_finish_hand_over(struct replica_set *set);
 
 /* Starts to transfer the group's leadership to node `heir`. OK: the transfer has begun, but may
  * still fail. UNAVAILABLE: that node is not a voter, is not responding, or is so far behind that
@@ -38,6 +42,14 @@ enum storage_state replica_set_storage_state(const struct replica_set *set);
 const char *storage_state_name(enum storage_state state);
 
 /* ---- for the replica set --------------------------------------------------------------------- */
+
+struct shutdown_transfers {
+    void (*prepare)(void *arg); /* may be NULL */
+    void *prepare_arg;
+    void (*done)(void *arg); /* NULL: not requested, or called already */
+    void *done_arg;
+    bool have_started;
+};
 
 /* Call it at the end of TURN_RAFT. Runs the `done` of replica_set_hand_over if no transfer is
  * left. */

@@ -184,8 +184,7 @@ struct replica_set {
 
     uint64_t give_way_tries, give_way_due_ns; /* see replica_set_give_way */
     enum storage_state logged_storage;
-    void (*handed_over)(void *arg); /* told when no group is being handed over; NULL: nobody */
-    void *handed_over_arg;
+    struct shutdown_transfers shutdown;
 
     struct node_watch watch;
     struct node_pace pace;

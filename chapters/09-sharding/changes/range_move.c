@@ -165,17 +165,28 @@ static enum status change_voters(struct move *move, const struct sight *sight, u
 static bool spares_locks(const struct move *move) {
     const struct local_range *range = ranges_find(move->ranges, move->wish.group);
     if (range && store_is_quiescing(range->store)) return true;
-    return range && store_status(range->store).locks > 0 &&
+    return range && store_has_lock_holders(range->store) &&
            env_now_ns(move->env) - move->began_ns < LOCK_PATIENCE_NS;
+}
+
+/* Quiescing would delay the other transactions for nothing. */
+static bool has_long_holder(const struct move *move) {
+    const struct local_range *range = ranges_find(move->ranges, move->wish.group);
+    return range && store_status(range->store).oldest_lock_ns >= STORE_QUIESCE_LIMIT_NS;
 }
 
 /* The move ends when a look finds another leader. */
 static enum status hand_over(struct move *move, const struct sight *sight, struct error *error) {
     if (sight->status.heir != 0 || spares_locks(move)) return STATUS_WOULD_BLOCK;
+    if (move->wish.is_optional && has_long_holder(move))
+        return error_set(error, STATUS_BUSY, "a transaction holds row locks in range %" PRIu64,
+                         move->wish.group);
     for (size_t i = 0; i < sight->peer_count && move->heirs_asked < HEIRS_ASKED_MAX; i++) {
         size_t next = (move->wish.group + move->heirs_asked + i) % sight->peer_count;
-        if (range_hand_over(move->ranges, move->wish.group, sight->peers[next].node) != STATUS_OK)
-            continue;
+        uint64_t group = move->wish.group, target = sight->peers[next].node;
+        enum status status = move->wish.is_optional ? range_offer(move->ranges, group, target)
+                                                    : range_hand_over(move->ranges, group, target);
+        if (status != STATUS_OK) continue;
         move->heirs_asked++;
         return STATUS_WOULD_BLOCK;
     }

@@ -23,6 +23,7 @@ struct range_move {
     /* The move is refused if it would leave fewer. The learner that somebody saw may be a voter by
      * the time its removal is asked for. */
     size_t voters_min;
+    bool is_optional; /* it must not cost a transaction its row locks */
 };
 
 /* `done` comes once, possibly before this returns; request->cancel must live until then.
@@ -32,7 +33,8 @@ struct range_move {
  *   NOT_LEADER           ask the leader; it may be another one than a moment ago
  *   INVALID              the move makes no sense, would leave too few voters, or both nodes vote
  *   NO_SPACE             the leader's disk is full
- *   BUSY                 another move of the group is under way, or too many of others
+ *   BUSY                 another move of the group is under way, or too many of others; or the
+ *                        move is optional, and a transaction keeps row locks at the leader
  *   UNAVAILABLE          add_node stays silent and is no member any more; or invariant 1
  *   DEADLINE, CANCELLED  add_node may be left as a learner: ask again, or remove it
  *

@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "range_merge.h"
 #include "range_move.h"
+#include "ranges_internal.h"
 
 #define NEXT_TRY_NS (50 * NS_PER_MS)
 /* A transfer is answered when it has begun, and may take so long to show. */
@@ -182,6 +183,14 @@ static void call(struct errand *errand, uint64_t node, uint32_t method,
                   &error);
 }
 
+/* Only a node that is being drained or removed must give up its replicas now. Below feature level
+ * 9, a transaction can commit without its locks. */
+static bool is_optional_move(const struct placer_options *options, const struct plan_step *step) {
+    const struct node_row *from = node_roster_find(options->roster, step->from);
+    const struct feature_gate *features = log_store_features(options->local->ranges->options.log);
+    return from && from->standing == NODE_ACTIVE && feature_enabled(features, FEATURE_LEVEL_9);
+}
+
 static void ask_to_move(struct errand *errand, uint64_t node, const struct request *request) {
     const struct placer_options *options = errand->steps->options;
     const struct plan_step *step = &errand->step;
@@ -189,7 +198,8 @@ static void ask_to_move(struct errand *errand, uint64_t node, const struct reque
         struct range_move wish = {.group = step->range,
                                   .add_node = step->to,
                                   .remove_node = step->from,
-                                  .voters_min = errand->voters_after};
+                                  .voters_min = errand->voters_after,
+                                  .is_optional = is_optional_move(options, step)};
         range_move_start(options->local->ranges, wish, request, on_answer, errand);
         return;
     }
@@ -198,6 +208,7 @@ static void ask_to_move(struct errand *errand, uint64_t node, const struct reque
     message.add_node = step->to;
     message.remove_node = step->from;
     message.voters_min = errand->voters_after;
+    message.is_optional = is_optional_move(options, step);
     call(errand, node, METHOD_RANGE_MOVE, &message.base, request);
 }
 

@@ -39,6 +39,7 @@ struct txn_lock_log {
     size_t excluded;                   /* fingerprints in all of them */
     struct txn_filter *filters;        /* txn_filter.c */
     size_t filter_count;
+    struct txn_candidates *candidates, *collecting; /* txn_candidates.c: a list, and one of it */
 };
 
 /* Both record a read in the log. If they return false, the caller must add the read to the read

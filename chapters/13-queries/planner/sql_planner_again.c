@@ -41,7 +41,7 @@ struct planner *planner_reopen(const struct planner *planner, const struct plann
     select->relations = arena_dup(planner->arena, old->scan.relation, sizeof(*select->relations));
     select->relation_count = 1;
     table->select = select;
-    table->loose = old->scan.loose;
+    table->loose = old->scan.skips_locked;
     table->needed[0] = ARENA_ARRAY(planner->arena, bool, select->relations->column_count + 1);
     for (uint32_t i = 0; i < old->column_count; i++)
         table->needed[0][old->scan.columns[i]] = true;

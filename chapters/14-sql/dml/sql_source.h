@@ -9,6 +9,7 @@
 #include "sql_context.h"
 #include "sql_exec.h"
 #include "sql_moves.h"
+#include "sql_skip_locked.h"
 #include "txn_locks.h"
 
 /* Embedded in its owner, which keeps both alive as long as cursors are open. */
@@ -32,6 +33,7 @@ struct sql_source {
     bool may_pause;       /* the client may stop fetching after any row */
     bool never_queues;    /* the statement has NOWAIT or SKIP LOCKED (txn_queue_rescan) */
     struct sql_moves moves;
+    struct sql_skip_locked skip_locked; /* the owner ends it after it has closed the cursors */
 };
 
 /* The seam for sql_exec_open; its context is `source`. */

@@ -73,6 +73,9 @@ struct sql_row_source {
                         struct sql_locked_row *rows, uint32_t *tried, struct sql_error *error);
     /* A locked row has changed and cannot be tested again. The statement will be restarted. */
     enum status (*restart)(void *context, struct sql_error *error);
+    /* A row that SKIP LOCKED has locked has changed, and may now belong elsewhere in the order or
+     * in the join. Returns an error if the isolation level forbids that. May be NULL. */
+    enum status (*accept_changed)(void *context, struct sql_error *error);
 };
 
 /* ---- running -------------------------------------------------------------------------------- */

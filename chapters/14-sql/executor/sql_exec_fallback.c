@@ -103,7 +103,7 @@ static enum status start_counting(struct sql_node *node, double wanted, struct s
     *scan = *counter->scans[counter->next++].scan;
     scan->index_only = scan->index != &scan->table->indexes[0];
     scan->loose = true;
-    scan->for_write = scan->reverse = false;
+    scan->skips_locked = scan->for_write = scan->reverse = false;
     TRY(sql_spans_compute(&node->memory, scan, &context, &spans, &count, error));
     if (count == 0) return STATUS_OK;
     uint64_t entries = 8 + (uint64_t)(wanted / credit_of(counter, 1));

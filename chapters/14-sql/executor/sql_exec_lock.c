@@ -133,7 +133,11 @@ static enum status test_conditions(struct sql_node *node, uint16_t row, bool *qu
             sql_column_set_null(&node->batch.columns[lock->rejoins[j].nullable[c]], row);
     }
     *qualifies = true;
-    return state->filter ? evaluate(node, state->filter, row, qualifies, error) : STATUS_OK;
+    if (state->filter) TRY(evaluate(node, state->filter, row, qualifies, error));
+    const struct sql_row_source *source = node->exec->source;
+    bool matters = lock->wait == AST_LOCK_SKIP && (*qualifies || lock->untestable != NULL);
+    return matters && source->accept_changed ? source->accept_changed(source->context, error)
+                                             : STATUS_OK;
 }
 
 /* The statement has locked `count` rows that met its conditions in its snapshot, and `locked` is

@@ -142,7 +142,7 @@ SQL_TEST("2", 0, who_does_not_want_to_wait_for_a_locked_row_is_told) {
     client_open(&other, client->fixture);
     run(client, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1), (2, 2)");
     run(client, "BEGIN; SELECT * FROM t WHERE id = 1 FOR UPDATE");
-    assert_answer("id|v\nERROR:  55P03: could not obtain lock on row in relation \"t\"\n", &other,
+    assert_answer("ERROR:  55P03: could not obtain lock on row in relation \"t\"\n", &other,
                   "SELECT * FROM t FOR SHARE NOWAIT");
     assert_answer("id|v\n2|2\nSELECT 1\n", &other, "SELECT * FROM t WHERE v > 1 FOR SHARE NOWAIT");
     assert_answer("id|v\n2|2\nSELECT 1\n", &other, "SELECT * FROM t FOR UPDATE SKIP LOCKED");

@@ -251,7 +251,7 @@ static void change_range(struct region_world *world, const char *key, uint64_t c
         const struct local_range *right = ranges_find_key(ranges, range->descriptor->end);
         uint64_t member = range->descriptor->replicas[prng_below(prng, 3)].node_id;
         struct range_move move = {range->id, world->machines[prng_below(prng, NODE_COUNT)], member,
-                                  3};
+                                  3, false};
         if (choice == 0)
             ignore_outcome(NULL, replica_hand_over(range->replica, member), NULL);
         else if (choice == 1)

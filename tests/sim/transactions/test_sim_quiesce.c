@@ -3,6 +3,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "sim_client.h"
+#include "store_quiesce.h"
 
 #define LIMIT_NS (5 * NS_PER_S)
 
@@ -24,7 +25,7 @@ static void begin(void) {
     sim_client_init(&holder, &cluster);
     sim_client_init(&latecomer, &cluster);
     sim_client_surely(&holder, "CREATE TABLE t (id int PRIMARY KEY, n int);"
-                               "INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
+                               "CREATE SEQUENCE s; INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
     leader = sim_cluster_leader(&cluster);
     heir = leader % 3 + 1;
     run(&holder, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n + 1 WHERE id = 1");
@@ -64,6 +65,14 @@ TEST("1", 0, a_holder_commits_before_the_transfer_and_new_lockers_go_on_after_it
         run(&latecomer, "COMMIT");
         end();
     }
+}
+
+TEST("1", 0, a_holder_that_calls_nextval_is_not_delayed) {
+    begin();
+    uint64_t began_ns = sim_now_ns(cluster.sim);
+    run(&holder, "UPDATE t SET n = nextval('s') WHERE id = 3; COMMIT");
+    assert_true(sim_now_ns(cluster.sim) - began_ns < STORE_QUIESCE_LIMIT_NS / 2);
+    end();
 }
 
 TEST("1", 0, a_holder_that_stays_delays_the_transfer_by_a_second) {
