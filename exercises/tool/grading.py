@@ -11,7 +11,7 @@ from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
 import descriptions
-import headers
+import header_choice
 import layout
 from chapter import BUILD, DEBUGGER, LEARNERS, ROOT, read, write
 from overlay import CORES, plain_environment
@@ -467,7 +467,7 @@ def explain(test):
     seed = f" SEED={test.seed}" if test.seed != 1 else ""
     lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.label}{seed}"])
     lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.label}{seed}"])
-    header = headers.to_read(chapter, test.place.split(":")[0], test.order, test.todo and test.todo.function)
+    header = header_choice.to_read(chapter, test.place.split(":")[0], test.order, test.todo and test.todo.function)
     pages = [page for page in (chapter.lesson(test.step), header) if page and os.path.exists(page)]
     lines += labelled("read", [", ".join(pages)])
     lines += labelled("stuck", [f"make hint CH={chapter.number} LESSON={test.step}"])
