@@ -11,7 +11,8 @@ ROWS, WRITERS = 600, 6
 # The list undoes itself, so that it can be repeated.
 CHANGES = (
     "CREATE INDEX by_v ON item (v)", "GRANT SELECT ON item TO PUBLIC", "CREATE UNIQUE INDEX by_u ON item (u)",
-    "ALTER TABLE item ADD plain int DEFAULT 1", "ALTER TABLE item ADD drawn uuid NOT NULL DEFAULT gen_random_uuid() UNIQUE",
+    "ALTER TABLE item ADD plain int DEFAULT 1",
+    "ALTER TABLE item ADD drawn uuid NOT NULL DEFAULT gen_random_uuid() UNIQUE",
     "ALTER TABLE item ADD CONSTRAINT positive CHECK (v >= 0)", "COMMENT ON TABLE item IS 'busy'", "REINDEX TABLE item",
     "REVOKE SELECT ON item FROM PUBLIC", "ALTER TABLE item DROP plain, DROP drawn, DROP CONSTRAINT positive",
     "DROP INDEX by_v, by_u")
@@ -53,7 +54,8 @@ class Writers:
                     while not self.stopping.is_set():
                         sql.query("BEGIN ISOLATION LEVEL READ COMMITTED")
                         for _ in range(3):
-                            sql.query(generator.choice(STATEMENTS).format(id=generator.randrange(1 + number, ROWS, WRITERS)))
+                            row = generator.randrange(1 + number, ROWS, WRITERS)
+                            sql.query(generator.choice(STATEMENTS).format(id=row))
                             time.sleep(0.1 if number % 2 else 0.005)
                         sql.query("COMMIT")
                         self.commits[number] += 1

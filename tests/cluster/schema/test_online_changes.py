@@ -91,7 +91,8 @@ def no_spared_writer_damages_an_index():
             "a -> waits for b", "b: commit -> COMMIT", "a -> REINDEX"])
         local = Sessions([cluster[1]])  # so that the function finds the new descriptor in the cache
         play(cluster, local, "a function reads with the new descriptor, and its caller writes with the old", [
-            f"a: create function f() returns int language plpgsql as 'begin perform {GATE}; perform from t; return 2; end'",
+            f"a: create function f() returns int language plpgsql as "
+            f"$$begin perform {GATE}; perform from t; return 2; end$$",
             CLOSE_GATE, "b: begin; select from t", "b: update t set v = v + 1 where id = (select f()) -> waits",
             "a: create index on t (v) -> waits", "s: update t set v = 25 where id = 2", OPEN_GATE, "b -> UPDATE 1",
             "b: commit -> COMMIT", "a -> CREATE INDEX", "a: select v from t where id = 2 -> 26"])
@@ -128,7 +129,8 @@ def no_spared_writer_violates_a_constraint():
                 f"b: begin; insert into {row}", f"a: alter table {change} -> waits", "b: commit -> COMMIT",
                 f"a -> {error}"])
         play(cluster, sessions, "VALIDATE can rely on a constraint that is not valid", [
-            "b: begin; insert into t values (4, 400)", "a: alter table t add constraint k check (v < 100) not valid -> waits",
+            "b: begin; insert into t values (4, 400)",
+            "a: alter table t add constraint k check (v < 100) not valid -> waits",
             "b: commit -> COMMIT", "a -> ALTER TABLE", "a: alter table t validate constraint k -> 23514"])
 
 
@@ -142,8 +144,10 @@ def a_backfill_returns_to_locked_rows():
             "c: update t set v = 0 where id <> 2 -> UPDATE 2", "b: update t set v = 1 where id = 1 -> UPDATE 1",
             "b: commit -> COMMIT", "a -> ALTER TABLE", f"{filled} -> 3|3"])
         play(cluster, sessions, "rows that are updated, moved and deleted", [
-            *during_job(f"{FILL} unique", "b: begin; update t set id = 0 where id = 2; update t set v = 0 where id = 1"),
-            "a -> waits for b", "b: delete from t where id = 1; commit -> COMMIT", "a -> ALTER TABLE", f"{filled} -> 2|2"])
+            *during_job(f"{FILL} unique", "b: begin; update t set id = 0 where id = 2",
+                        "b: update t set v = 0 where id = 1"),
+            "a -> waits for b", "b: delete from t where id = 1; commit -> COMMIT", "a -> ALTER TABLE",
+            f"{filled} -> 2|2"])
         play(cluster, sessions, "lock_timeout ends the wait", [
             "a: set lock_timeout = '3s'", *during_job(FILL, "b: begin; select from t where id = 2 for update"),
             "a -> 55P03", "a: reset lock_timeout", "b: update t set v = 0; commit -> COMMIT", f"{filled} -> 42703"])

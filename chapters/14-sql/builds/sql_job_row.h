@@ -1,0 +1,20 @@
+/* sql_job_row.h - the catalog row of a job (sql_job.h), and the lease that it holds. The statuses
+ * are those of txn.h. */
+#ifndef CAIRN_SQL_JOB_ROW_H
+#define CAIRN_SQL_JOB_ROW_H
+
+#include "sql_job.h"
+
+#define SQL_JOB_LEASE_NS (5 * NS_PER_S)
+
+/* Reads the row into the arena, with these flags of txn_get. The commit validates the read unless
+ * they include TXN_LOOSE. NOT_FOUND; CORRUPT if it cannot be decoded. Suspends. */
+enum status sql_job_read(struct txn *txn, uint64_t id, unsigned flags, struct arena *arena,
+                         JobDescriptor **out, struct error *error) MUST_CHECK;
+/* Gives this node a new lease in `job`, and writes the row. Never suspends. */
+enum status sql_job_write(struct sql_server *server, struct txn *txn, JobDescriptor *job,
+                          struct error *error) MUST_CHECK;
+/* Whether the lease of the job's node has not expired yet. */
+bool sql_job_is_leased(const struct sql_server *server, const JobDescriptor *job);
+
+#endif
