@@ -35,6 +35,7 @@ struct txn_lock_log {
     struct slice contended; /* the key whose lock the last commit attempt must wait for; or empty */
     bool declines_wait;     /* txn_decline_commit_wait */
     struct txn_last_lock last;
+    struct read_set firm; /* the rows that it has locked without TXN_TENTATIVE (txn_claims.c) */
     struct txn_exclusions *exclusions; /* txn_predicate.c */
     size_t excluded;                   /* fingerprints in all of them */
     struct txn_filter *filters;        /* txn_filter.c */

@@ -3,6 +3,7 @@
 #define CAIRN_SQL_RUN_H
 
 #include "sql_prepared.h"
+#include "txn_locks.h"
 
 struct sql_run;
 
@@ -53,6 +54,8 @@ void sql_run_seek(struct sql_run *run, uint32_t row);
  * at the moment that it has read at before. */
 void sql_run_suspend(struct sql_run *run);
 void sql_run_resume(struct sql_run *run);
+/* The position after its last locking read; zero if there was none. */
+struct txn_lock_mark sql_run_locked_until(const struct sql_run *run);
 /* NULL is fine. */
 void sql_run_free(struct sql_run *run);
 /* What expressions of the statement may ask for. `arena`: for their results. */

@@ -5,6 +5,7 @@
 
 #include "mem.h"
 #include "sql_portal.h"
+#include "sql_run.h"
 #include "sql_sequences.h"
 #include "sql_undo.h"
 
@@ -62,10 +63,17 @@ static enum status find(struct sql_session *session, const char *name, unsigned 
     return sql_error_set(error, "3B001", "savepoint \"%s\" does not exist", name);
 }
 
-/* Table locks, advisory locks and row locks. The writes since the savepoint must be undone. */
+/* Table locks, advisory locks and row locks. The writes since the savepoint must be undone.
+ * An older cursor locks rows in batches, and may still return some, so it keeps its row locks. */
 static enum status release_locks(struct sql_session *session, const struct sql_savepoint *savepoint,
                                  struct sql_error *error) {
-    return sql_undo_locks(session, savepoint, error);
+    struct sql_savepoint mark = *savepoint;
+    for (const struct sql_portal *portal = session->portals; portal; portal = portal->next) {
+        if (!portal->run || portal->savepoints >= session->context.savepoint_count) continue;
+        struct txn_lock_mark locked = sql_run_locked_until(portal->run);
+        if (locked.requests > mark.row_locks.requests) mark.row_locks = locked;
+    }
+    return sql_undo_locks(session, &mark, error);
 }
 
 /* Deferred checks, cursors, settings and transaction modes, as of the latest savepoint. */

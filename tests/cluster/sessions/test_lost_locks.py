@@ -1,4 +1,5 @@
-"""Row locks on real nodes: after kill -9, and beside a transaction that has filled the lock table."""
+"""Row locks on real nodes: after kill -9, beside a full lock table, and where a statement or a schema change ends."""
+import contextlib
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -69,3 +70,63 @@ def a_full_lock_table_skips_no_lock():
         equal("210000", second.query("SELECT id FROM item WHERE id = 210000 FOR UPDATE NOWAIT").value)
         second.query("BEGIN; INSERT INTO item VALUES (207999); COMMIT")
         equal(["COMMIT", "COMMIT"], [session.query("COMMIT").tag for session in (first, batch)])
+
+
+@contextlib.contextmanager
+def two_sessions(rows):
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as holder, cluster[1].connect() as other:
+        holder.query("CREATE TABLE t (id int PRIMARY KEY, n int);"
+                     f"INSERT INTO t SELECT i, i FROM generate_series(1, {rows}) i")
+        yield holder, other
+
+
+def locked_rows(session):
+    free = {row[0] for row in session.query("SELECT id FROM t FOR UPDATE SKIP LOCKED").rows}
+    return [int(row[0]) for row in session.query("SELECT id FROM t ORDER BY id").rows if row[0] not in free]
+
+
+@test
+def an_update_keeps_the_locks_of_its_subquery_and_releases_the_other_rows_that_it_has_scanned():
+    with two_sessions(50) as (holder, other):
+        for rows, expected in (("id IN (3, 40)", [3, 20, 40]), ("id BETWEEN 3 AND 5", [3, 4, 5, 20]),
+                               ("id > 48 ORDER BY id DESC", [20, 49, 50])):
+            holder.query(f"BEGIN; UPDATE t SET n = n WHERE n = "
+                         f"(SELECT 20 + 0 * sum(n) FROM (SELECT n FROM t WHERE {rows} FOR UPDATE) s)")
+            equal(expected, locked_rows(other))
+            holder.query("COMMIT")
+
+
+@test
+def a_cursor_keeps_the_locks_of_the_rows_that_it_returns_after_a_rollback_to_a_savepoint():
+    with two_sessions(2500) as (holder, other):
+        holder.query("BEGIN ISOLATION LEVEL READ COMMITTED; SAVEPOINT s;"
+                     "DECLARE c CURSOR FOR SELECT id FROM t FOR UPDATE; MOVE 1500 FROM c; ROLLBACK TO s")
+        equal([], locked_rows(other))
+        holder.query("DECLARE c CURSOR FOR SELECT id FROM t FOR UPDATE; SAVEPOINT s; MOVE 1500 FROM c; ROLLBACK TO s")
+        equal("1501", holder.query("FETCH 1 FROM c").value)
+        assert 1501 in locked_rows(other)
+        equal("COMMIT", holder.query("COMMIT").tag)
+
+
+@test
+def a_rewrite_of_the_table_fails_a_holder_that_has_written_nothing_but_other_changes_spare_it():
+    with two_sessions(1) as (holder, other), ThreadPoolExecutor(1) as pool:
+        for change in "GRANT SELECT ON t TO PUBLIC", "ALTER TABLE t ADD m int", "CREATE INDEX ON t (n)":
+            holder.query("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM t FOR UPDATE")
+            changed = pool.submit(other.query, change)
+            until("the change ends or waits", lambda: changed.done() or holder.query(
+                f"SELECT cardinality(pg_blocking_pids({other.pid})) > 0").value == "t")
+            equal("COMMIT", holder.query("COMMIT").tag)
+            changed.result()
+        for level, new_type in ("SERIALIZABLE", "text"), ("REPEATABLE READ", "int USING n::int"):
+            holder.query(f"BEGIN ISOLATION LEVEL {level}; SELECT FROM t FOR UPDATE")
+            other.query(f"ALTER TABLE t ALTER n TYPE {new_type}")
+            equal([], locked_rows(other))
+            fails("40001", lambda: holder.query("COMMIT"))
+
+
+@test
+def a_local_setting_applies_to_the_rows_of_a_locking_query():
+    with two_sessions(1) as (holder, _):
+        equal([("Asia/Tokyo", "2024-01-01 09:00:00+09")], holder.query(
+            "SELECT set_config('timezone', 'Asia/Tokyo', true), timestamptz '2024-01-01Z' FROM t FOR UPDATE").rows)

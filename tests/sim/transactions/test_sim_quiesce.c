@@ -16,7 +16,7 @@ static void run(struct sim_client *client, const char *sql) {
         fail_msg("%s: SQLSTATE %s", sql, client->sqlstate);
 }
 
-/* The transfer is requested while `holder` has locked row 1. */
+/* The transfer is requested while `holder` has locked row 1. Row 9 lies in another range. */
 static void begin(void) {
     sim_cluster_prepare(&cluster, &(struct sim_options){.seed = 1}, 3);
     for (uint64_t node = 1; node <= 3; node++)
@@ -24,8 +24,11 @@ static void begin(void) {
     sim_cluster_form(&cluster);
     sim_client_init(&holder, &cluster);
     sim_client_init(&latecomer, &cluster);
-    sim_client_surely(&holder, "CREATE TABLE t (id int PRIMARY KEY, n int);"
-                               "CREATE SEQUENCE s; INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
+    sim_client_surely(&holder,
+                      "CREATE TABLE t (id int PRIMARY KEY, n int);"
+                      "CREATE SEQUENCE s; INSERT INTO t VALUES (1, 0), (2, 0), (3, 0), (9, 0)");
+    sim_cluster_split(&cluster, 1, "/101/1/9");
+    sim_run(cluster.sim, NS_PER_S);
     leader = sim_cluster_leader(&cluster);
     heir = leader % 3 + 1;
     run(&holder, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n + 1 WHERE id = 1");
@@ -72,6 +75,19 @@ TEST("1", 0, a_holder_that_calls_nextval_is_not_delayed) {
     uint64_t began_ns = sim_now_ns(cluster.sim);
     run(&holder, "UPDATE t SET n = nextval('s') WHERE id = 3; COMMIT");
     assert_true(sim_now_ns(cluster.sim) - began_ns < STORE_QUIESCE_LIMIT_NS / 2);
+    end();
+}
+
+/* Delaying the latecomer would close a cycle, which only the end of the second would break. */
+TEST("1", 0, a_new_locker_passes_if_a_holder_waits_for_it_in_another_range) {
+    begin();
+    run(&latecomer, "TABLE t; COMMIT");
+    run(&latecomer, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n + 1 WHERE id = 9");
+    sim_client_start(&holder, leader, "UPDATE t SET n = n + 1 WHERE id = 9; COMMIT", LIMIT_NS);
+    run(&latecomer, "UPDATE t SET n = n + 1 WHERE id = 2; COMMIT");
+    sim_run(cluster.sim, 400 * NS_PER_MS);
+    assert_int_equal(SIM_OK, sim_client_look(&holder));
+    assert_int_equal(heir, sim_cluster_leader(&cluster));
     end();
 }
 
