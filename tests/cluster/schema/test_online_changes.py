@@ -103,12 +103,15 @@ def a_job_that_is_cancelled_while_it_waits_stays_undone():
     with Cluster() as cluster:
         sessions = Sessions(cluster.nodes)
         sessions.observer.query(TABLES)
-        for writer_ends_first in True, False:
-            for line in "b: begin; update t set v = v + 1", "a: create index on t (v) -> waits":
+        for_writer = ["b: begin; update t set v = v + 1", "a: create index on t (v) -> waits"]
+        in_slice = [CLOSE_GATE, f"a: alter table t add check (case id when 1 then {GATE} end) -> waits"]
+        for beginning, ending in ((for_writer, ["b: commit -> COMMIT", "a -> 57014"]),
+                                  (for_writer, ["a -> 57014", "b: commit -> COMMIT"]),
+                                  (in_slice, [OPEN_GATE, "a -> 57014"])):
+            for line in beginning:
                 sessions.step(line)
             sessions.step(f"c: cancel job {sessions.observer.query('show jobs').rows[-1][0]}")
-            ending = ["b: commit -> COMMIT", "a -> 57014"]
-            for line in ending if writer_ends_first else reversed(ending):
+            for line in ending:
                 sessions.step(line)
             equal("taken back", sessions.observer.query("show jobs").rows[-1][3])
         equal("t_pkey", answer(sessions.observer, "select indexname from pg_indexes where tablename = 't'"))
