@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #ifdef __linux__
+#include <glob.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
@@ -25,8 +26,14 @@ struct endpoint {
     uint16_t port;
 };
 
-/* Finds the user of the open socket that is bound to `local` and connected to `remote`. */
-typedef bool socket_lookup(const struct endpoint *local, const struct endpoint *remote, uid_t *out);
+struct socket_entry {
+    uid_t user;
+    unsigned long inode; /* only on Linux */
+};
+
+/* Finds the open socket that is bound to `local` and connected to `remote`. */
+typedef bool socket_lookup(const struct endpoint *local, const struct endpoint *remote,
+                           struct socket_entry *out);
 
 static struct endpoint ip4_endpoint(uint32_t address, uint16_t port) {
     return (struct endpoint){{0, 0, htonl(0xffff), address}, port};
@@ -48,7 +55,7 @@ enum { LOOPBACK_INTERFACE = 1, PROC_LINE_BYTES = 256 };
 
 /* One probe of the kernel's hash table (sock_diag(7)), which also understands mapped addresses. */
 static bool find_by_netlink(const struct endpoint *local, const struct endpoint *remote,
-                            uid_t *out) {
+                            struct socket_entry *out) {
     struct {
         struct nlmsghdr header;
         struct inet_diag_req_v2 body;
@@ -76,7 +83,7 @@ static bool find_by_netlink(const struct endpoint *local, const struct endpoint 
     /* Without such a connection, the kernel may describe a listener, which has no remote port. */
     if (!has_reply || reply.body.id.idiag_dport != remote->port || reply.body.idiag_inode == 0)
         return false;
-    *out = reply.body.idiag_uid;
+    *out = (struct socket_entry){reply.body.idiag_uid, reply.body.idiag_inode};
     return true;
 }
 
@@ -95,7 +102,7 @@ static struct endpoint parse_endpoint(const char *text) {
 }
 
 static bool find_in_file(const char *path, const struct endpoint *local,
-                         const struct endpoint *remote, uid_t *out) {
+                         const struct endpoint *remote, struct socket_entry *out) {
     char line[PROC_LINE_BYTES], from[40], to[40], user[16], inode[24];
     FILE *table = fopen(path, "re");
     if (table == NULL) return false;
@@ -107,17 +114,56 @@ static bool find_in_file(const char *path, const struct endpoint *local,
                 is_same(parse_endpoint(to), remote);
     }
     (void)fclose(table);
-    if (found) *out = (uid_t)strtoul(user, NULL, 10);
+    if (found)
+        *out = (struct socket_entry){(uid_t)strtoul(user, NULL, 10), strtoul(inode, NULL, 10)};
     return found;
 }
 
 /* For sandboxes without sock_diag. It takes some milliseconds for each thousand sockets. */
-static bool find_in_proc(const struct endpoint *local, const struct endpoint *remote, uid_t *out) {
+static bool find_in_proc(const struct endpoint *local, const struct endpoint *remote,
+                         struct socket_entry *out) {
     return find_in_file("/proc/net/tcp", local, remote, out) ||
            find_in_file("/proc/net/tcp6", local, remote, out);
 }
 
 static socket_lookup *const lookups[] = {find_by_netlink, find_in_proc};
+
+/* Leaves `line` unchanged if the file cannot be read. */
+static void read_first_line(const char *path, char line[PROC_LINE_BYTES]) {
+    FILE *file = fopen(path, "re");
+    if (file == NULL) return;
+    (void)!fgets(line, PROC_LINE_BYTES, file);
+    (void)fclose(file);
+}
+
+/* The kernel reports every user that our user namespace does not map as the overflow user
+ * (user_namespaces(7)). Only a map of all 4294967295 IDs rules that out. */
+static bool may_be_unmapped(uid_t user) {
+    char overflow_user[PROC_LINE_BYTES] = "65534", map[PROC_LINE_BYTES] = "";
+    read_first_line("/proc/sys/kernel/overflowuid", overflow_user);
+    if (user != strtoul(overflow_user, NULL, 10)) return false;
+    read_first_line("/proc/self/uid_map", map);
+    return strstr(map, " 4294967295\n") == NULL;
+}
+
+/* The kernel shows us the descriptors of a process only if we may trace it, which takes the same
+ * user and the same user namespace. It compares the true IDs. */
+static bool is_open_in_own_process(unsigned long inode) {
+    char wanted[PROC_LINE_BYTES], target[PROC_LINE_BYTES];
+    int len = snprintf(wanted, sizeof wanted, "socket:[%lu]", inode);
+    glob_t links = {0};
+    bool listed = glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &links) == 0, found = false;
+    for (size_t i = 0; listed && !found && i < links.gl_pathc; i++)
+        found = readlink(links.gl_pathv[i], target, sizeof target) == len &&
+                memcmp(target, wanted, (size_t)len) == 0;
+    globfree(&links);
+    return found;
+}
+
+static bool is_user_certain(struct socket_entry entry) {
+    if (!may_be_unmapped(entry.user)) return true;
+    return entry.user == geteuid() && is_open_in_own_process(entry.inode);
+}
 
 #else
 
@@ -155,7 +201,7 @@ static bool has_socket(pid_t process, const struct endpoint *local, const struct
 
 /* macOS lists sockets by process, and shows an ordinary user only that user's own. */
 static bool find_in_own_processes(const struct endpoint *local, const struct endpoint *remote,
-                                  uid_t *out) {
+                                  struct socket_entry *out) {
     int size_bytes = proc_listpids(PROC_UID_ONLY, geteuid(), NULL, 0);
     if (size_bytes <= 0) return false;
     size_bytes += SPARE_ENTRIES * (int)sizeof(pid_t);
@@ -165,11 +211,16 @@ static bool find_in_own_processes(const struct endpoint *local, const struct end
     for (int i = 0; i < count && !found; i++)
         found = has_socket(processes[i], local, remote);
     mem_free(processes);
-    if (found) *out = geteuid();
+    if (found) *out = (struct socket_entry){.user = geteuid()};
     return found;
 }
 
 static socket_lookup *const lookups[] = {find_in_own_processes};
+
+static bool is_user_certain(struct socket_entry entry) {
+    (void)entry;
+    return true;
+}
 
 #endif
 
@@ -191,14 +242,17 @@ static bool read_endpoint(const uv_tcp_t *tcp,
 enum status env_uv_peer_user(const struct stream *stream, uid_t *out) {
     const uv_tcp_t *tcp = &((const struct uv_stream *)stream)->tcp;
     struct endpoint ours, theirs;
-    uid_t own_user;
+    struct socket_entry entry;
     if (!read_endpoint(tcp, uv_tcp_getsockname, &ours) ||
         !read_endpoint(tcp, uv_tcp_getpeername, &theirs))
         return STATUS_NOT_FOUND;
     for (size_t i = 0; i < ARRAY_LEN(lookups); i++) {
-        if (lookups[i](&theirs, &ours, out)) return STATUS_OK;
+        if (lookups[i](&theirs, &ours, &entry)) {
+            *out = entry.user;
+            return is_user_certain(entry) ? STATUS_OK : STATUS_INVALID;
+        }
         /* A lookup that finds our own end works on this system, so its answer counts. */
-        if (lookups[i](&ours, &theirs, &own_user)) return STATUS_NOT_FOUND;
+        if (lookups[i](&ours, &theirs, &entry)) return STATUS_NOT_FOUND;
     }
     /* Our end is gone too if the client has just reset the connection. */
     return read_endpoint(tcp, uv_tcp_getpeername, &theirs) ? STATUS_UNSUPPORTED : STATUS_NOT_FOUND;

@@ -10,7 +10,8 @@
 
 /* `stream` was accepted by a listener of env_uv_new. NOT_FOUND: no process of this machine has the
  * other end open, for example because the client has closed it already; on macOS, no process of our
- * own user has. UNSUPPORTED: the system does not list its sockets. */
+ * own user has. UNSUPPORTED: the system does not list its sockets. INVALID: our user namespace
+ * hides the user. */
 enum status env_uv_peer_user(const struct stream *stream, uid_t *out) MUST_CHECK;
 
 #endif

@@ -51,14 +51,20 @@ def as_user(uid, **variables):
             "env": {**ENV, "HOME": "/", "LC_ALL": "C", **variables}}
 
 
-def owned_cluster(*flags, host="127.0.0.1", **variables):
-    """One node that OWNER runs, with a table and a key."""
+def start_as_owner(*flags, host="127.0.0.1", prefix=(), **variables):
     cairnd, cluster = public_programs()[0], Cluster(nodes=1)
     node = cluster[1]
     os.chown(cluster.directory, OWNER, OWNER)
-    node.command = lambda: [cairnd, "--node-id=1", f"--port={node.port}", f"--data={node.data}",
+    node.command = lambda: [*prefix, cairnd, "--node-id=1", f"--port={node.port}", f"--data={node.data}",
                             f"--host={host}", f"--found={host}:{node.port}", *flags]
     node.start(**as_user(OWNER, **variables))
+    return cluster
+
+
+def owned_cluster(*flags, host="127.0.0.1", **variables):
+    """One node that OWNER runs, with a table and a key."""
+    cluster = start_as_owner(*flags, host=host, **variables)
+    node = cluster[1]
     with until("the node serves", lambda: node.connect(host=host.strip("[]"))) as sql:
         sql.run(SECRET)
     equal(0, *run_program([CAIRN, "kv", "put", "patient", "confidential", f"--host={host}:{node.port}"]))
@@ -120,6 +126,7 @@ def check_closed_socket(**variables):
     node.process.send_signal(signal.SIGCONT)
     equal((200, "confidential"), page(node, "/kv/patient"))
     equal(1, metric(node, "cairn_rest_requests_total"))
+    within(node.log_text(), "connection refused", "the client has closed its socket")
     cluster.kill_all()
 
 
@@ -137,6 +144,36 @@ def a_client_that_has_closed_its_socket_is_not_taken_for_root():
 def without_sock_diag_the_user_is_found_in_proc():
     check_addresses(**sandbox())
     check_closed_socket(**sandbox())
+
+
+def check_user_namespace(mapping, **variables):
+    """The node is user 65534 in a namespace that shows every other user under that ID too."""
+    public_programs()
+    prefix = ["unshare", "--user", *mapping]
+    if run_program([*prefix, "true"], **as_user(OWNER))[0] != 0:
+        skip("an ordinary user cannot create a user namespace here")
+    cluster = start_as_owner(prefix=prefix, **variables)
+    inside = ["nsenter", "--user", "--preserve-credentials", f"--target={cluster[1].process.pid}"]
+    until("the node listens", lambda: is_listening(cluster.port))
+    for words in ["sql", "-c", SECRET], ["kv", "put", "patient", "confidential"]:
+        equal(0, *run_program([*inside, public_programs()[1], *words, f"--port={cluster.port}"], **as_user(OWNER)))
+    for command, answer in readers("127.0.0.1", cluster.port):
+        within(run_program([*inside, *command], **as_user(OWNER))[1], answer)
+        text = run_program(command, **as_user(STRANGER))[1]
+        within(text, "user namespace hides the client's Unix user", "--certs or --insecure")
+        not_within(text, "confidential")
+    within(cluster[1].log_text(), "connection refused", "user namespace")
+    cluster.kill_all()
+
+
+@test
+def a_user_that_a_namespace_does_not_map_is_not_taken_for_the_owner():
+    check_user_namespace(["--map-user=65534", "--map-group=65534"])
+
+
+@slow
+def a_namespace_without_a_map_or_sock_diag_admits_no_other_user():
+    check_user_namespace([], **sandbox())
 
 
 @test
