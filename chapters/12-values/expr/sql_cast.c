@@ -172,7 +172,10 @@ static enum status find_object(struct sql_eval_context *context, const struct sq
         out->integer = number.integer;
         return STATUS_OK;
     }
-    return sql_object_ask(context->objects, SQL_ASK_OID, from, 1, context->arena, out, error);
+    struct sql_datum args[] = {
+        *from, sql_datum_bool(context->clock && context->clock->reads_stored_literal)};
+    return sql_object_ask(context->objects, SQL_ASK_OID, args, ARRAY_LEN(args), context->arena, out,
+                          error);
 }
 
 /* More than any number needs, and little enough to be read at one go. */

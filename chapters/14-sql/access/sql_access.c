@@ -336,6 +336,17 @@ static enum status check_usage(struct sql_context *context, const struct sql_obj
     return rights.uses_schema ? STATUS_OK : deny("schema", object->schema, error);
 }
 
+enum status sql_access_check_usage(struct sql_context *context, const struct sql_object *object,
+                                   struct sql_error *error) {
+    if (context->identity.role == SQL_ROLE_ADMINISTRATOR || sql_system_is(object)) return STATUS_OK;
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
+    enum status status = check_usage(context, object, error);
+    if (status != STATUS_INVALID) return status;
+    sql_error_clear(error); /* it may have just been granted on another node */
+    TRY(sql_globals_refresh(context, 0, error));
+    return check_usage(context, object, error);
+}
+
 /* The tables of a view are read with the privileges of the view's owner. */
 static uint32_t held_as_planned(struct sql_context *context, const struct bound_access *access) {
     struct arena arena = {0};

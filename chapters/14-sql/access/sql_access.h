@@ -10,7 +10,8 @@
  * snapshot, or it fails with 40001: the owner may have removed a secret before the GRANT.
  *
  * No fence protects a schema, a sequence function, a call in a table's expression, a feed or a
- * historical read. These use sql_rights.h, which sees a change within SQL_GLOBALS_MAX_AGE_NS.
+ * historical read. These use sql_rights.h, whose caches a loss of rights expires on every node
+ * (sql_revocation.h).
  *
  * USAGE on a schema is needed where a client's text names an object in it, and never where a stored
  * definition is bound again.
@@ -110,6 +111,9 @@ enum status sql_access_check_table(struct sql_context *context, const struct sql
 enum status sql_access_check_schema(struct sql_context *context, const struct sql_role_set *roles,
                                     const char *schema, uint32_t privilege,
                                     struct sql_error *error) MUST_CHECK;
+/* The current role needs USAGE on the object's schema, as it does to name the object. */
+enum status sql_access_check_usage(struct sql_context *context, const struct sql_object *object,
+                                   struct sql_error *error) MUST_CHECK;
 enum status sql_access_check_database(struct sql_context *context, uint32_t privilege,
                                       struct sql_error *error) MUST_CHECK;
 /* Reads a schema's access control list. For a system schema, or one that does not exist, the list

@@ -62,14 +62,26 @@ static enum status run_with(struct sql_owner_path path, const char *function_sch
     return status == STATUS_OK ? restored : status;
 }
 
+const char *const *sql_owner_path_of_caller(const struct sql_context *context,
+                                            struct arena *arena) {
+    if (context->catalog.caller_path) return context->catalog.caller_path;
+    const char **names = ARENA_ARRAY(arena, const char *, SQL_PATH_MAX + 2);
+    size_t count = 0;
+    for (const char *const *at = context->path.names; *at; at++)
+        names[count++] = arena_strdup(arena, *at);
+    names[count] = NULL;
+    return names;
+}
+
 enum status sql_owner_path_run(struct sql_context *context, uint32_t caller,
-                               const char *table_schema, sql_owner_code *run, void *arg,
-                               struct sql_error *error) {
+                               const char *const *caller_path, const char *table_schema,
+                               sql_owner_code *run, void *arg, struct sql_error *error) {
     struct sql_owner_path path = {.context = context,
                                   .hides = hides,
                                   .caller = caller,
                                   .owner = context->identity.role,
-                                  .table_schema = table_schema};
+                                  .table_schema = table_schema,
+                                  .caller_path = caller_path};
     return run_with(path, NULL, run, arg, error);
 }
 

@@ -56,6 +56,11 @@ void sql_path_changed(struct sql_context *context, const char *value) {
                             context->identity.session_role};
         path->hash = checksum64(slice_of(roles, sizeof roles), path->hash); /* they hide objects */
     }
+    const struct sql_owner_path *owner_path = context->catalog.owner_path;
+    bool is_owners = owner_path && strcmp(value, owner_path->text) == 0;
+    context->catalog.caller_path = is_owners ? owner_path->caller_path : NULL;
+    for (const char *const *name = context->catalog.caller_path; name && *name; name++)
+        path->hash = checksum64(slice_of_string(*name), path->hash + 2);
     path->names_role = false;
     for (size_t i = 0; i < count; i++) {
         path->hash = checksum64(slice_of_string(path->names[i]), path->hash + 1);

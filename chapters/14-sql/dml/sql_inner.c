@@ -190,20 +190,31 @@ static bool has_rights_of(const struct sql_context *context, uint32_t member, ui
     return has;
 }
 
+static enum status call_as(struct sql_context *context, uint32_t role, bool restricted,
+                           const char *schema, sql_owner_code *run, void *arg, struct arena *arena,
+                           struct sql_error *error) {
+    struct sql_identity caller;
+    const char *const *caller_path = sql_owner_path_of_caller(context, arena);
+    const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
+    TRY(sql_inner_become(context, role, &caller, error));
+    context->restrictions += restricted;
+    enum status status =
+        has_rights_of(context, caller.role, role)
+            ? run(arg, error)
+            : sql_owner_path_run(context, caller.role, caller_path, schema, run, arg, error);
+    context->restrictions -= restricted;
+    sql_inner_return(context, &caller);
+    if (restricted) context->upcalls->settings.go_back(context, settings);
+    return status;
+}
+
 enum status sql_inner_call(struct sql_context *context, uint32_t role, bool restricted,
                            const char *schema, sql_owner_code *run, void *arg,
                            struct sql_error *error) {
     if (role == 0 || (role == context->identity.role && !restricted)) return run(arg, error);
-    struct sql_identity caller;
-    const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
-    TRY(sql_inner_become(context, role, &caller, error));
-    context->restrictions += restricted;
-    enum status status = has_rights_of(context, caller.role, role)
-                             ? run(arg, error)
-                             : sql_owner_path_run(context, caller.role, schema, run, arg, error);
-    context->restrictions -= restricted;
-    sql_inner_return(context, &caller);
-    if (restricted) context->upcalls->settings.go_back(context, settings);
+    struct arena arena = {0};
+    enum status status = call_as(context, role, restricted, schema, run, arg, &arena, error);
+    arena_deinit(&arena);
     return status;
 }
 

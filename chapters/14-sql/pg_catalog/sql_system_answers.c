@@ -491,7 +491,8 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     struct question question = {.args = args, .arg_count = arg_count};
     if (asked == SQL_ASK_OID) {
         uint32_t oid;
-        TRY(system_find_oid(context, arena, out->type, args[0].text, &oid, error));
+        bool is_stored = arg_count > 1 && args[1].integer;
+        TRY(system_find_oid(context, arena, out->type, args[0].text, !is_stored, &oid, error));
         out->integer = oid;
         return STATUS_OK;
     }

@@ -126,9 +126,10 @@ const char *system_function_name(uint32_t oid);
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-/* What 'text'::regclass and its kin mean. */
+/* What 'text'::regclass and its kin mean. `needs_usage`: on the schema of a relation. */
 enum status system_find_oid(struct sql_context *context, struct arena *arena, enum sql_type type,
-                            struct slice text, uint32_t *out, struct sql_error *error) MUST_CHECK;
+                            struct slice text, bool needs_usage, uint32_t *out,
+                            struct sql_error *error) MUST_CHECK;
 /* Of an object, or of its column with this id unless that is 0. A key's constraint and its index
  * have the same OID. NULL: none. */
 const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id,

@@ -1,5 +1,6 @@
 /* sql_system_names.c - names to OIDs and back: what regclass and its kin print and read. */
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_catalog_store.h"
 #include "sql_database.h"
 #include "sql_lexer.h"
@@ -116,9 +117,20 @@ static enum status not_found(enum sql_type type, const char *name, struct sql_er
     }
 }
 
+static enum status find_index(struct sql_context *context, const char *schema, const char *name,
+                              bool needs_usage, uint32_t *out, struct sql_error *error) {
+    struct sql_catalog_name what;
+    const struct sql_object *table;
+    TRY(sql_catalog_read_name(&context->catalog, schema, name, &what, error));
+    *out = system_index_oid(what.table_id, what.index_id);
+    if (!needs_usage || context->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    TRY(sql_catalog_view_find_object(&context->catalog, what.table_id, &table, error));
+    return sql_access_check_usage(context, table, error);
+}
+
 /* *out stays as it is if there is none. */
 static enum status find_relation(struct sql_context *context, const char *schema, const char *name,
-                                 uint32_t *out, struct sql_error *error) {
+                                 bool needs_usage, uint32_t *out, struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     struct sql_catalog_pins *outer = context->catalog.pins;
     const struct sql_object *object;
@@ -126,14 +138,17 @@ static enum status find_relation(struct sql_context *context, const char *schema
     context->catalog.loose = system_reads_loosely(context);
     enum status status = sql_system_find_table(context, schema, name, &object, error);
     context->catalog.loose = false;
-    if (status == STATUS_OK && sql_is_relation(object)) *out = sql_table_oid(object->id);
+    if (status == STATUS_NOT_FOUND) {
+        status = STATUS_OK;
+    } else if (status == STATUS_INVALID) {
+        status = find_index(context, schema, name, needs_usage, out, error);
+    } else if (status == STATUS_OK && sql_is_relation(object)) {
+        *out = sql_table_oid(object->id);
+        if (needs_usage) status = sql_access_check_usage(context, object, error);
+    }
     context->catalog.pins = outer;
     sql_catalog_pins_release(&pins);
-    if (status != STATUS_INVALID) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    struct sql_catalog_name what; /* of an index */
-    TRY(sql_catalog_read_name(&context->catalog, schema, name, &what, error));
-    *out = system_index_oid(what.table_id, what.index_id);
-    return STATUS_OK;
+    return status;
 }
 
 static enum status find_schema(struct sql_context *context, const char *name, uint32_t *out,
@@ -154,7 +169,8 @@ static enum status find_role(struct sql_context *context, const char *name, uint
 }
 
 enum status system_find_oid(struct sql_context *context, struct arena *arena, enum sql_type type,
-                            struct slice text, uint32_t *out, struct sql_error *error) {
+                            struct slice text, bool needs_usage, uint32_t *out,
+                            struct sql_error *error) {
     enum sql_type named;
     const char *parts[PARTS_MAX];
     size_t count = split_name(arena, text, parts);
@@ -180,7 +196,7 @@ enum status system_find_oid(struct sql_context *context, struct arena *arena, en
     const char *name = parts[count - 1];
     bool in_catalog = schema == NULL || strcmp(schema, "pg_catalog") == 0;
     *out = 0;
-    if (type == SQL_REGCLASS) TRY(find_relation(context, schema, name, out, error));
+    if (type == SQL_REGCLASS) TRY(find_relation(context, schema, name, needs_usage, out, error));
     if (type == SQL_REGPROC && in_catalog) *out = system_function_oid(name);
     if (type == SQL_REGNAMESPACE) TRY(find_schema(context, name, out, error));
     if (type == SQL_REGROLE) TRY(find_role(context, name, out, error));

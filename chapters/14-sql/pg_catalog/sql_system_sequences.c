@@ -88,7 +88,7 @@ enum status system_serial_sequence(struct sql_context *context, struct arena *ar
     uint32_t oid;
     *out = NULL;
     struct sql_system *system;
-    TRY(system_find_oid(context, arena, SQL_REGCLASS, table, &oid, error));
+    TRY(system_find_oid(context, arena, SQL_REGCLASS, table, true, &oid, error));
     TRY(system_about(context, oid, &system, error));
     const struct system_relation *owner = system_find_relation(system, oid);
     if (owner == NULL) return STATUS_OK; /* found in a stale cache; its fence will fail */

@@ -6,6 +6,7 @@ from cairntest.check import equal, fails, test, within
 from cairntest.pgwire import PgError
 from cairntest.processes import Cluster, until
 from helpers.nodes import metric
+from helpers.statements import sqlstate_of
 
 OWN_SQRT = "CREATE FUNCTION sqrt(n int) RETURNS int IMMUTABLE RETURN -n"
 
@@ -16,10 +17,39 @@ def no_role_captures_the_calls_of_another():
         session.run(f"""CREATE ROLE guest; CREATE ROLE other; GRANT CREATE ON SCHEMA public TO guest;
             CREATE FUNCTION of_admin() RETURNS float8 SECURITY DEFINER LANGUAGE sql AS 'SELECT sqrt(4)';
             SET ROLE guest; {OWN_SQRT}; CREATE FUNCTION of_guest() RETURNS float8 LANGUAGE sql AS 'SELECT sqrt(4)'""")
-        session.run("PREPARE calls AS SELECT sqrt(4)::int, public.sqrt(4), of_admin(), of_guest()")
-        for role, unqualified in [("guest", "-4"), ("other", "2"), ("guest", "-4"), ("NONE", "2")]:
+        session.run("""PREPARE unqualified AS SELECT sqrt(4)::int;
+            PREPARE calls AS SELECT pg_catalog.sqrt(4), sqrt(4::float8), public.sqrt(4), of_admin(), of_guest()""")
+        for role in "guest", "other", "guest", "NONE":
             session.run(f"SET ROLE {role}")
-            equal([(unqualified, "-4", "2", "-4")], session.query("EXECUTE calls").rows)
+            equal([("2", "2", "-4", "2", "-4")], session.query("EXECUTE calls").rows)
+            if role == "guest":
+                equal("-4", session.query("EXECUTE unqualified").value)
+                continue
+            for text in ("EXECUTE unqualified", "DO 'BEGIN PERFORM sqrt(4); END'",
+                         "CREATE TEMP VIEW v AS SELECT sqrt(4)", "CREATE TEMP TABLE t (n int DEFAULT sqrt(4))"):
+                fails("42725", lambda: session.run(text), "the best match, public.sqrt, belongs to another role")
+        session.run("ALTER FUNCTION public.sqrt(int) OWNER TO cairn; SET ROLE other")
+        equal("-4", session.query("EXECUTE unqualified").value)
+
+
+@test
+def definitions_keep_their_calls_when_another_role_creates_a_better_match():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run(f"""CREATE VIEW v AS SELECT sqrt(4); CREATE MATERIALIZED VIEW m AS SELECT sqrt(4);
+            CREATE TABLE t (n int DEFAULT sqrt(4) CHECK (sqrt(n) > 0), g int GENERATED ALWAYS AS (sqrt(n * n)) STORED,
+                k smallint DEFAULT 2 CHECK (sqrt(k) > 0));
+            CREATE INDEX ON t (sqrt(n)) WHERE sqrt(k) > 0;
+            CREATE DOMAIN rooted int DEFAULT sqrt(4) CHECK (sqrt(VALUE) > 0);
+            CREATE FUNCTION bound(n int = sqrt(4)) RETURNS float8 RETURN sqrt(n * n);
+            CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+            CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW WHEN (sqrt(NEW.n) > 0) EXECUTE FUNCTION pass();
+            CREATE ROLE guest; GRANT CREATE ON SCHEMA public TO guest; SET ROLE guest; {OWN_SQRT}; RESET ROLE""")
+        for text in ("REFRESH MATERIALIZED VIEW m", "INSERT INTO t DEFAULT VALUES", "ALTER TABLE t RENAME n TO a",
+                     "ALTER TABLE t ALTER k TYPE int", "ALTER TABLE t ADD r rooted", "REINDEX TABLE t",
+                     "CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u DEFAULT VALUES"):
+            equal(None, sqlstate_of(session.run, text), text)
+        equal([("2",) * 11], session.query("SELECT *, bound() FROM v, m, t, u").rows)
+        within(session.query("SELECT pg_get_viewdef('v')").value, "sqrt(")
 
 
 @test
@@ -74,7 +104,10 @@ def only_a_trusted_owner_adds_a_better_match():
         equal([("guest", "narrow", "7")], session.query(query).rows)
         session.run("RESET ROLE; CREATE FUNCTION f(date) RETURNS int RETURN 0")
         session.run("REVOKE ALL ON FUNCTION f(date) FROM PUBLIC")
-        equal([("admin", "narrow", "1")], session.query(query).rows)
+        for call in "f(1)", "similarity('a', 'a')":
+            fails("42725", lambda: session.run(f"SELECT {call}"))
+        session.run(f"CREATE FUNCTION calls(OUT text, OUT text, OUT real) LANGUAGE sql AS $${query}$$")
+        equal([("admin", "narrow", "1")], session.query("SELECT * FROM calls()").rows)
         equal("admin", session.run("SET ROLE guest; SELECT public.f(1)")[1].value)
         fails("42501", lambda: session.run("SELECT f(current_date)"))
 

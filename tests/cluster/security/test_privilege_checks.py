@@ -1,6 +1,6 @@
 """Which names and which versions a privilege check uses, and what it costs."""
 from cairntest import pgwire
-from cairntest.check import equal, test
+from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster
 from helpers.nodes import metric
 
@@ -69,30 +69,87 @@ TRIGGER = """CREATE OR REPLACE FUNCTION code.note() RETURNS trigger LANGUAGE plp
 
 @test
 def a_cascade_resolves_no_name_by_the_callers_choice():
-    cases = [("", "NULL", "concat_ws(' ', (TABLE a), (TABLE b), (TABLE c), (TABLE d))", "shop code logs public"),
-             ("", "NULL", "f() || enum_first(NULL::e)", "publicpublic"),
-             ("", "NULL", "('d'::text::regclass = 'public.d'::regclass)::text", "true"),
-             ("", "NULL", "(TABLE pg_temp.d)", "42P01"),
-             ("", "TRUNCATE d", "(SELECT count(*) FROM public.d)", "0"),
-             ("", "CREATE TEMP TABLE a AS SELECT 'scratch'", "(TABLE a)", "scratch"),
-             ("", "SET LOCAL search_path = decoy", "(TABLE d)", "decoy"),
-             ("SET search_path = shop, decoy", "NULL", "(TABLE d)", "decoy")]
+    """The caller's path leads to other objects in the first session, and to none in the second."""
+    cases = [("", "NULL", "concat_ws(' ', (TABLE a), (TABLE b), (TABLE c), (TABLE d))", "shop code logs public", True),
+             ("", "NULL", "f() || enum_first(NULL::e)", "publicpublic", False),
+             ("", "NULL", "('d'::text::regclass = 'public.d'::regclass)::text", "true", True),
+             ("", "NULL", "(TABLE pg_temp.d)", "42P01", False),
+             ("", "TRUNCATE d", "(SELECT count(*) FROM public.d)", "0", True),
+             ("", "CREATE TEMP TABLE a AS SELECT 'scratch'", "(TABLE a)", "scratch", False),
+             ("", "SET LOCAL search_path = decoy", "(TABLE d)", "decoy", False),
+             ("SET search_path = shop, decoy", "NULL", "(TABLE d)", "decoy", False)]
     with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
         admin.run(CASCADE)
-        with cluster[1].connect(user="clerk") as clerk:
+        with cluster[1].connect(user="clerk") as clerk, cluster[1].connect(user="clerk") as plain:
             clerk.run("SET search_path = decoy; CREATE TEMP TABLE d AS SELECT 'temporary'")
+            plain.run("SET search_path = nowhere")
             for when in ("BEFORE", "AFTER"):
-                for clause, first, value, expected in cases:
+                for clause, first, value, expected, differs in cases:
                     admin.run(TRIGGER.format(when=when, clause=clause, first=first, value=value))
-                    seen = answer(clerk, "BEGIN; DELETE FROM shop.orders; TABLE public.seen")
-                    equal(expected, seen, f"{when} {value}")
-                    equal("decoy", answer(clerk, "ROLLBACK; SHOW search_path"))
+                    for session, path in (plain, "nowhere"), (clerk, "decoy"):
+                        seen = answer(session, "BEGIN; DELETE FROM shop.orders; TABLE public.seen")
+                        equal("0A000" if differs and session is clerk else expected, seen, f"{when} {path} {value}")
+                        equal(path, answer(session, "ROLLBACK; SHOW search_path"))
             # The function's plan is cached, and its path is the same in both cases.
             for table, expected in [("item", "temporary"), ("orders", "decoy")] * 2:
                 equal(expected, answer(clerk, f"BEGIN; DELETE FROM shop.{table}; TABLE public.seen"))
                 clerk.run("ROLLBACK")
         admin.run(TRIGGER.format(when="AFTER", clause="", first="NULL", value="(TABLE d)"))
         equal("decoy", answer(admin, "SET search_path = decoy; DELETE FROM shop.orders; TABLE public.seen"))
+
+
+@test
+def a_cascade_fails_if_a_name_means_another_object_on_the_callers_path():
+    objects = """CREATE TABLE {0}.audit AS SELECT '{0}'; CREATE FUNCTION {0}.origin() RETURNS text RETURN '{0}';
+        CREATE TYPE {0}.kind AS ENUM ('{0}'); CREATE SEQUENCE {0}.counter;"""
+    rivals = ["(TABLE audit)", "origin()", "enum_first(NULL::kind)", "nextval('counter')", "to_regclass('audit')",
+              "sqrt(4)"]
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
+        admin.run(f"""{CASCADE}; CREATE SCHEMA clerk; GRANT USAGE ON SCHEMA clerk TO PUBLIC;
+            {objects.format("public")} {objects.format("clerk")} GRANT ALL ON public.audit, public.counter TO keeper;
+            CREATE FUNCTION clerk.sqrt(int) RETURNS int RETURN 0; CREATE FUNCTION clerk.f(date) RETURNS int RETURN 0""")
+        with cluster[1].connect(user="clerk") as clerk:
+            def seen(path):
+                value = answer(clerk, f"BEGIN; SET search_path = {path}; DELETE FROM shop.orders; TABLE public.seen")
+                clerk.run("ROLLBACK")
+                return value
+
+            for value in rivals:
+                admin.run(TRIGGER.format(when="AFTER", clause="", first="NULL", value=value))
+                expected = seen("public")
+                assert expected in ("public", "1", "audit", "2"), expected
+                equal(["0A000", "0A000"], [seen("clerk, public"), seen('"$user", public')], value)
+                if value not in ("sqrt(4)", "nextval('counter')"):
+                    equal(expected, seen("public, clerk"), value)
+            for clause, value, expected in ("", "f()", "public"), ("SET search_path = clerk", "origin()", "clerk"):
+                admin.run(TRIGGER.format(when="AFTER", clause=clause, first="NULL", value=value))
+                equal(expected, seen("clerk, public"))
+
+
+@test
+def a_name_needs_usage_on_its_schema_to_become_a_regclass():
+    named = ["setval('s.counter', 5)", "nextval('s.counter')", "currval('s.counter')", "nextval('s.counter'::text)",
+             "'s.t'::regclass", "'s.t_pkey'::regclass", "'{s.t}'::regclass[]", "to_regclass('s.t')",
+             "has_table_privilege('s.t', 'select')", "pg_get_serial_sequence('s.t', 'id')", "pg_relation_size('s.t')",
+             "quoted()"]
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as admin:
+        admin.run("""CREATE USER app; CREATE SCHEMA s; GRANT USAGE ON SCHEMA s TO app; CREATE SEQUENCE s.counter;
+            CREATE TABLE s.t (id serial PRIMARY KEY); CREATE TABLE bill (n int DEFAULT nextval('s.counter'));
+            CREATE VIEW v AS SELECT nextval('s.counter'); GRANT ALL ON s.counter, bill, v TO app;
+            CREATE FUNCTION bound() RETURNS bigint RETURN nextval('s.counter');
+            CREATE FUNCTION quoted() RETURNS bigint LANGUAGE plpgsql AS $$BEGIN RETURN nextval('s.counter'); END$$""")
+        with cluster[1].connect(user="app") as app:
+            for number, text in enumerate(named):
+                app.run(f"PREPARE p{number} AS SELECT {text}; EXECUTE p{number}")
+            app.prepare("given", "SELECT setval($1, 9)")
+            app.execute("given", "s.counter")
+            admin.run("REVOKE USAGE ON SCHEMA s FROM app")
+            for number, text in enumerate(named):
+                equal(["42501"] * 2, [answer(app, f"SELECT {text}"), answer(app, f"EXECUTE p{number}")], text)
+            fails("42501", lambda: app.execute("given", "s.counter"))
+            equal("42501", answer(app, "CREATE TEMP TABLE own (n int DEFAULT setval('s.counter', 1))"))
+            stored = ["INSERT INTO bill DEFAULT VALUES RETURNING n", "TABLE v", "SELECT bound()"]
+            equal(["10", "11", "12"], [answer(app, text) for text in stored])
 
 
 VERSIONS = """DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s; SET search_path = s; REVOKE staff, leaver FROM app;
