@@ -211,10 +211,20 @@ enum status sql_access_check_names(struct sql_context *context, const struct sql
     return status;
 }
 
+/* Changes of roles and grants that need not be announced to other nodes (sql_revocation.h). */
+static bool keeps_all_rights(const struct ast_statement *statement) {
+    if (statement->kind == AST_GRANT)
+        return !statement->grant->revoke || statement->grant->defaults;
+    if (statement->kind != AST_ROLE && statement->kind != AST_DATABASE) return false;
+    return statement->global->action == AST_GLOBAL_CREATE ||
+           statement->global->action == AST_GLOBAL_SET;
+}
+
 enum status sql_access_check_statement(struct sql_rule_check check, sql_rule *rule, bool is_ddl) {
     struct sql_context *context = check.context;
     const struct ast_statement *statement = check.statement;
     if (context->statements_done == 0) context->identity.hides_rows = false;
+    if (is_ddl && !keeps_all_rights(statement)) context->identity.may_revoke = true;
     if (statement->kind == AST_SET && sql_settings_is_role(statement->variable->name))
         return sql_globals_refresh(context, 0, check.error);
     if (context->identity.role == SQL_ROLE_ADMINISTRATOR)

@@ -22,13 +22,18 @@ enum status sql_database_enter_job(struct sql_context *context, uint32_t role,
                                    struct sql_error *error) MUST_CHECK;
 /* Call before a statement that writes rows or changes the catalog. Records the session's database
  * name as an alias if necessary. Makes DDL conflict with a concurrent DROP DATABASE, unless the DDL
- * `is_global` (on databases or roles). Fails with 3D000 if the database has been dropped. */
+ * `is_global` (on databases or roles). Fails with 3D000 if the database has been dropped, or if the
+ * session's name for it has come to mean another. */
 enum status sql_database_prepare_write(struct sql_context *context, bool is_ddl, bool is_global,
                                        struct sql_error *error) MUST_CHECK;
 /* Finds a database in the session's snapshot of the globals. The name under which the session
  * connected finds the session's database. Fails with 3D000 if there is no such database. */
 enum status sql_database_find(const struct sql_context *context, const char *name,
                               const DatabaseDescriptor **out, struct sql_error *error) MUST_CHECK;
+/* As sql_database_find, for a change of the database. Fails with 0A000 for a template's name. */
+enum status sql_database_find_to_change(const struct sql_context *context, const char *name,
+                                        const DatabaseDescriptor **out,
+                                        struct sql_error *error) MUST_CHECK;
 /* Fails with 0A000 unless the first part of a three-part name is the current database. */
 enum status sql_database_check_qualifier(const struct sql_context *context, const char *name,
                                          struct sql_error *error) MUST_CHECK;

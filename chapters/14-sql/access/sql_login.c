@@ -41,3 +41,7 @@ enum status sql_login_find(struct sql_server *server, const struct request *requ
     return out->oid != 0 ? STATUS_OK
                          : error_set(error, STATUS_NOT_FOUND, "the role does not exist");
 }
+
+uint64_t sql_login_revocations(const struct sql_server *server) {
+    return server->globals.revocations;
+}

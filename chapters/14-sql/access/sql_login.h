@@ -6,6 +6,8 @@
 #include "sql_server_options.h"
 
 enum { SQL_VERIFIER_ITERATIONS_MAX = 1000000 };
+/* How long a caller may cache what sql_login_find returns, unless rights are revoked meanwhile. */
+#define SQL_LOGIN_MAX_AGE_NS (1 * NS_PER_S)
 
 struct sql_login {
     uint32_t oid; /* differs from that of any earlier role of the same name */
@@ -21,5 +23,7 @@ struct sql_login {
  * not exist, or the status of a failed catalog read. Call it on a coroutine; may suspend. */
 enum status sql_login_find(struct sql_server *server, const struct request *request,
                            const char *name, struct sql_login *out, struct error *error) MUST_CHECK;
+/* A number that changes whenever the node learns that some role has lost rights. */
+uint64_t sql_login_revocations(const struct sql_server *server);
 
 #endif

@@ -45,7 +45,9 @@ enum status sql_catalog_poll(struct sql_server *server, const struct request *re
                              uint64_t max_age_ns, struct sql_error *error) {
     struct catalog_expiry *expiry = &server->catalog->expiry;
     uint64_t now_ns = env_now_ns(server->options.env);
-    if (expiry->polled_at != 0 && now_ns - expiry->polled_ns < max_age_ns) return STATUS_OK;
+    if (expiry->polled_at != 0 && expiry->polled_ns > server->globals.revoked_ns &&
+        now_ns - expiry->polled_ns < max_age_ns)
+        return STATUS_OK;
     struct txn *txn = txn_begin(server->options.txns, request);
     struct error lower;
     bool found;

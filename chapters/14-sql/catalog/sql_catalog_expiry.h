@@ -11,8 +11,9 @@
 
 #include "sql_context.h"
 
-/* Looks for other nodes' changes, unless the node has done so within `max_age_ns`. A commit that
- * is under way counts as a change, and is not waited for. May suspend. */
+/* Looks for other nodes' changes, unless the node has done so within `max_age_ns` and since the
+ * last revocation. A commit that is under way counts as a change, and is not waited for. May
+ * suspend. */
 enum status sql_catalog_poll(struct sql_server *server, const struct request *request,
                              uint64_t max_age_ns, struct sql_error *error) MUST_CHECK;
 /* Does the node know of no committed change after `read_at`? False for 0. Never suspends. */

@@ -8,6 +8,10 @@
  *
  * Database 0 and the predefined roles are in every snapshot, whether or not they have a row.
  *
+ * The database "postgres" is in the snapshot of an empty cluster at feature level 9, and the first
+ * change stores it together with database 0. Nothing is stored earlier, so that the cluster can
+ * still take a restore. In a cluster that began without it, the name means database 0 for good.
+ *
  * Functions that return a status may suspend. */
 #ifndef CAIRN_SQL_GLOBALS_H
 #define CAIRN_SQL_GLOBALS_H
@@ -16,6 +20,8 @@
 #include "sql_context.h"
 
 #define SQL_DEFAULT_DATABASE "cairn"
+#define SQL_POSTGRES_DATABASE "postgres"
+enum { SQL_POSTGRES_DATABASE_ID = 100 }; /* reserved, so no other object has it */
 /* How long a node may use its snapshot for privilege checks without validating it. */
 #define SQL_GLOBALS_MAX_AGE_NS (1 * NS_PER_S)
 
@@ -94,7 +100,7 @@ const RoleDescriptor *sql_role_by_oid(const struct sql_globals *globals, uint32_
 const RoleDescriptor *sql_role_by_name(const struct sql_globals *globals, const char *name);
 /* The role's index in `roles`, or role_count. */
 size_t sql_role_index(const struct sql_globals *globals, uint32_t oid);
-/* Is this one of the names that always mean database 0? */
+/* Is this one of the names that every cluster has? Without a row, it means database 0. */
 bool sql_database_is_built_in(const char *name);
 static inline uint32_t sql_database_oid(uint64_t id) { return id == 0 ? 5 : sql_table_oid(id); }
 
@@ -124,6 +130,9 @@ enum status sql_globals_before_commit(struct sql_context *context,
 /* Call after a transaction that may have changed databases or roles. Makes the node's next reader
  * validate the cached snapshot. */
 void sql_globals_expire(struct sql_server *server);
+/* Call after any node has committed a loss of rights. Expires this node's caches of roles and
+ * grants, except for readers that accept any age (UINT64_MAX). */
+void sql_globals_note_revocation(struct sql_server *server);
 
 enum status sql_globals_put_database(struct txn *txn, const DatabaseDescriptor *database,
                                      struct sql_error *error) MUST_CHECK;

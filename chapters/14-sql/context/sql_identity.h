@@ -2,6 +2,8 @@
 #ifndef CAIRN_SQL_IDENTITY_H
 #define CAIRN_SQL_IDENTITY_H
 
+#include <string.h>
+
 #include "arena.h"
 #include "hlc.h"
 #include "sql_ast.h"
@@ -9,11 +11,18 @@
 /* The superuser that always exists. It has no password until ALTER ROLE sets one. */
 #define SQL_ADMINISTRATOR "cairn"
 
+/* These two names reach database 0, so that tools can connect, but must not change it. */
+static inline bool sql_database_is_template(const char *name) {
+    return strcmp(name, "template0") == 0 || strcmp(name, "template1") == 0;
+}
+
 /* Embedded in the server (sql_globals.c). */
 struct sql_globals_cache {
     struct sql_globals *snapshot; /* NULL: none was read yet */
     uint64_t validated_ns;        /* the start of the last read that confirmed it */
     uint64_t expired_ns;          /* the end of this node's last change */
+    uint64_t revoked_ns;          /* when it last learned of a loss of rights; 0: never */
+    uint64_t revocations;         /* how often it has */
     struct co *prefetcher;        /* sql_globals_prefetch.c; NULL: none runs */
     uint64_t prefetch_until_ns;
 };
@@ -48,6 +57,7 @@ struct sql_identity {
     char session_name[SQL_NAME_MAX + 1], name[SQL_NAME_MAX + 1]; /* of these two */
     struct sql_globals *globals; /* NULL until sql_globals_refresh */
     bool changed_globals;        /* in this transaction */
+    bool may_revoke;             /* such a change may have taken rights away */
     bool defers_globals_lock;    /* until its commit; then `followed_version` is set */
     uint64_t followed_version;   /* of the globals that others have committed */
     bool uses_new_grant;         /* this transaction has used a privilege that its snapshot lacks */

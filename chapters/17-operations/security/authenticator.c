@@ -7,11 +7,11 @@
 #include "codec.h"
 #include "mem.h"
 #include "places.h"
+#include "sql_login.h"
 #include "sql_server.h"
 #include "task.h"
 #include "tls.h"
 
-#define VERDICT_NS NS_PER_S
 #define RETENTION_NS (120 * NS_PER_S)
 
 /* New logins get only half of the tasks, so that a flood of them leaves room for others. */
@@ -27,6 +27,7 @@ struct verdict {
     struct identity identity;
     bool was_accepted;
     uint64_t decided_ns;
+    uint64_t revocations; /* when the role was looked up */
     struct place place;
     UT_hash_handle hh;
 };
@@ -77,6 +78,7 @@ static void run_login(void *arg) {
     struct verdict *verdict = arg;
     struct authenticator *authenticator = verdict->authenticator;
     struct env *env = authenticator->logins->env;
+    verdict->revocations = authenticator_revocations(authenticator);
     verdict->status = co_cancelled(verdict->co) ? STATUS_UNAVAILABLE : decide(verdict);
     verdict->was_accepted |= verdict->status == STATUS_OK;
     verdict->decided_ns = env_now_ns(env);
@@ -163,10 +165,17 @@ enum status authenticator_check(struct authenticator *authenticator, const struc
         return start_login(add_verdict(authenticator, key, now_ns), credentials,
                            stream_peer(stream));
     if (verdict->co != NULL) return STATUS_WOULD_BLOCK;
-    if (now_ns >= verdict->decided_ns + VERDICT_NS)
+    bool may_be_revoked = verdict->status == STATUS_OK &&
+                          verdict->revocations != authenticator_revocations(authenticator);
+    if (may_be_revoked || now_ns >= verdict->decided_ns + SQL_LOGIN_MAX_AGE_NS)
         return start_login(verdict, credentials, stream_peer(stream));
     if (verdict->status == STATUS_OK) *out = verdict->identity;
     return verdict->status;
+}
+
+uint64_t authenticator_revocations(const struct authenticator *authenticator) {
+    const struct sql_server *sql = authenticator->logins->sql;
+    return sql != NULL ? sql_login_revocations(sql) : 0;
 }
 
 enum status authenticator_read(struct authenticator *authenticator, const struct stream *stream,

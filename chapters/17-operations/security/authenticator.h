@@ -4,7 +4,8 @@
  * and the caller repeats it after `on_verdict`. Loop only.
  *
  * Invariants
- *  1. A verdict is used for at most a second. Then the role is looked up again.
+ *  1. A verdict is used for at most a second, and grants nothing after a revocation. Then the role
+ *     is looked up again.
  *  2. The verdict on a password or token holds for one connection only. A shared one would let a
  *     client test guesses against the cache, past the throttle.
  *  3. The certificates of nodes, the administrator and pg_monitor work without the catalog. */
@@ -38,5 +39,7 @@ enum status authenticator_read(struct authenticator *authenticator, const struct
 enum status authenticator_check(struct authenticator *authenticator, const struct stream *stream,
                                 const struct credentials *credentials,
                                 struct identity *out) MUST_CHECK;
+/* A number that changes whenever earlier verdicts may have been revoked. */
+uint64_t authenticator_revocations(const struct authenticator *authenticator);
 
 #endif

@@ -34,6 +34,8 @@ struct guarded_call {
     struct credentials credentials;
     struct buf held; /* length-prefixed messages that arrived before the verdict */
     bool half_closed;
+    uint64_t revocations; /* at the last check */
+    struct buf unsent;    /* length-prefixed replies that wait for the next one */
     struct env_timer recheck;
     struct place place;
 };
@@ -49,6 +51,7 @@ static void reap(void *arg) {
         struct guarded_call *call = CONTAINER_OF(place, struct guarded_call, place);
         next = place->newer;
         release_held(call);
+        buf_deinit(&call->unsent);
         buf_deinit(&call->credentials.password);
         mem_free(call);
     }
@@ -69,16 +72,28 @@ static struct guarded_call *call_of(const struct grpc_call *inner) {
 }
 
 static void inner_send(struct grpc_call *inner, struct slice message) {
-    grpc_call_send(call_of(inner)->outer, message);
+    struct guarded_call *call = call_of(inner);
+    struct grpc_guard *guard = call->guard;
+    if (!inner->method->client_streaming ||
+        call->revocations == authenticator_revocations(guard->authenticator)) {
+        grpc_call_send(call->outer, message);
+        return;
+    }
+    if (call->unsent.len == 0) env_timer_start(guard->env, &call->recheck, env_now_ns(guard->env));
+    put_bytes(&call->unsent, message);
 }
 
 static void inner_finish(struct grpc_call *inner, enum grpc_code code, const char *text) {
-    end_call(call_of(inner));
-    grpc_call_finish(call_of(inner)->outer, code, text);
+    struct guarded_call *call = call_of(inner);
+    end_call(call);
+    if (code == GRPC_OK && call->unsent.len > 0)
+        grpc_call_finish(call->outer, GRPC_UNAVAILABLE, "the roles have changed; try again");
+    else
+        grpc_call_finish(call->outer, code, text);
 }
 
 static bool inner_writable(const struct grpc_call *inner) {
-    return grpc_call_writable(call_of(inner)->outer);
+    return call_of(inner)->unsent.len == 0 && grpc_call_writable(call_of(inner)->outer);
 }
 
 static bool inner_congested(const struct grpc_call *inner) {
@@ -101,6 +116,14 @@ static void start_forwarding(struct guarded_call *call) {
         grpc_call_deliver(&call->inner, get_bytes(&held));
     release_held(call);
     if (call->state == GUARD_FORWARDING && call->half_closed) grpc_call_half_close(&call->inner);
+}
+
+static void release_unsent(struct guarded_call *call) {
+    struct reader unsent = reader_of(buf_slice(&call->unsent));
+    while (call->state == GUARD_FORWARDING && unsent.len > 0)
+        grpc_call_send(call->outer, get_bytes(&unsent));
+    buf_deinit(&call->unsent);
+    if (call->state == GUARD_FORWARDING) grpc_call_resume(&call->inner);
 }
 
 /* ---- verdicts ------------------------------------------------------------------------------- */
@@ -159,6 +182,8 @@ static void check_call(void *arg) {
         if (call->inner.method->server_streaming)
             env_timer_start(guard->env, &call->recheck,
                             env_deadline_ns(guard->env, GRPC_GUARD_RECHECK_S * NS_PER_S));
+        call->revocations = authenticator_revocations(guard->authenticator);
+        if (call->unsent.len > 0) release_unsent(call);
         if (call->state == GUARD_CHECKING) start_forwarding(call);
     }
 }

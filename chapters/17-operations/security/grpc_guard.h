@@ -4,7 +4,9 @@
  * Invariants
  *  1. The protected service sees nothing of a call until its caller is authorized.
  *  2. A call that stays open is checked again every GRPC_GUARD_RECHECK_S, and ends if the password
- *     or the right is gone. It continues if its token expires or the roles cannot be read. */
+ *     or the right is gone. It continues if its token expires or the roles cannot be read.
+ *  3. After a revocation, the replies of a two-way stream, such as a watch, wait for a new
+ *     check. */
 #ifndef CAIRN_GRPC_GUARD_H
 #define CAIRN_GRPC_GUARD_H
 

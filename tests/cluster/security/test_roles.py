@@ -35,7 +35,7 @@ def check_revoke(admin, app):
     for name in statements:
         equal("42501", state_of(app.execute, name), name)
     for text in later:
-        until(f"{text} is refused", lambda: state_of(app.query, text) == "42501")
+        equal("42501", state_of(app.query, text), text)
 
     admin.query("GRANT UPDATE ON s.t TO staff")
     error = error_of(app.query, "UPDATE s.t SET v = 200")
@@ -47,7 +47,7 @@ def check_revoke(admin, app):
     admin.query("GRANT SELECT ON s.t TO staff")
     equal("2", app.execute("read").value)
     admin.query("REVOKE staff FROM app")
-    until("the membership ends", lambda: state_of(app.execute, "read") == "42501")
+    equal("42501", state_of(app.execute, "read"))
     admin.query("GRANT staff TO app")
     equal("2", app.execute("read").value)
 
@@ -197,7 +197,7 @@ def pg_dumpall_carries_databases_roles_and_grants():
         strict = ("-XAq", "-v", "ON_ERROR_STOP=1")
         client("psql", source[1], *strict, script=SETUP)
         dump = client("pg_dumpall", source[1]).stdout
-        client("psql", target[1], *strict, script=dump.replace("CREATE ROLE cairn;", ""))
+        client("psql", target[1], *strict, script=re.sub(r"CREATE (ROLE|DATABASE) cairn\b.*;", "", dump))
         restored = client("psql", target[1], *strict, script=LOOK).stdout
         original = client("psql", source[1], *strict, script=LOOK).stdout
         # pg_dump reorders grants, and \du does not sort memberships.

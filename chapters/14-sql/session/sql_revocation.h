@@ -1,0 +1,23 @@
+/* sql_revocation.h - makes a loss of rights take effect on every node before its commit returns.
+ *
+ *   METHOD_RIGHTS_EXPIRE   a hash of the cluster's node IDs -> nothing; OUTDATED: the hash differs
+ *
+ * Nodes cache roles and grants for SQL_GLOBALS_MAX_AGE_NS. After the commit, the gateway tells each
+ * node to expire them. If a node does not confirm that, or knows a node that the gateway does not,
+ * the gateway waits until every cache has expired by age. That also covers a release without the
+ * method, which therefore needs no feature level. */
+#ifndef CAIRN_SQL_REVOCATION_H
+#define CAIRN_SQL_REVOCATION_H
+
+#include "rpc_server.h"
+#include "sql_context.h"
+
+enum { METHOD_RIGHTS_EXPIRE = 0x0E12 }; /* never reused */
+
+/* Registers the method with `rpc`. The service belongs to sql_server_options.tasks. */
+void sql_revocation_serve(struct sql_server *server, struct rpc_server *rpc);
+/* Call after a commit that may have taken rights away. Returns when no node's cache can still grant
+ * them, or when this node stops. Suspends; the statement's cancellation does not end the wait. */
+void sql_revocation_announce(struct sql_server *server);
+
+#endif
