@@ -151,15 +151,25 @@ def a_backfill_returns_to_locked_rows():
                         "b: update t set v = 0 where id = 1"),
             "a -> waits for b", "b: delete from t where id = 1; commit -> COMMIT", "a -> ALTER TABLE",
             f"{filled} -> 2|2"])
-        play(cluster, sessions, "lock_timeout ends the wait", [
-            "a: set lock_timeout = '3s'", *during_job(FILL, "b: begin; select from t where id = 2 for update"),
-            "a -> 55P03", "a: reset lock_timeout", "b: update t set v = 0; commit -> COMMIT", f"{filled} -> 42703"])
         play(cluster, sessions, "a unique index waits for a writer that gives up a key", [
             *during_job("create unique index on t (v)", "b: begin; update t set v = 21 where id = 2"),
             "a -> waits for b", "b: commit -> COMMIT", "a -> CREATE INDEX"])
         play(cluster, sessions, "a unique index fails, and not the writer of a duplicate", [
             *during_job("create unique index on t (v)", "b: begin; insert into t values (4, 10)"),
             "a -> waits for b", "b: commit -> COMMIT", "a -> 23505"])
+
+
+@slow
+def the_wait_for_a_skipped_row_ends_at_a_timeout_or_a_deadlock():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        play(cluster, sessions, "lock_timeout ends the wait", [
+            "a: set lock_timeout = '3s'", *during_job(FILL, "b: begin; select from t where id = 2 for update"),
+            "a -> 55P03", "a: reset lock_timeout", "b: update t set v = 0; commit -> COMMIT",
+            "a: select r from t -> 42703"])
+        play(cluster, sessions, "the holder of the row needs a lock of the client", [
+            "a: select pg_advisory_lock(1)", *during_job(FILL, "b: begin; select from t where id = 2 for update"),
+            "a -> waits for b", "b: select pg_advisory_xact_lock(1) -> 40P01", "a -> ALTER TABLE"])
 
 
 @slow
