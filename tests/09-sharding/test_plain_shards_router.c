@@ -91,6 +91,23 @@ EXHAUSTIVE_TEST("0.6", 0, the_router_follows_a_redirect_and_remembers_the_leader
     close_script();
 }
 
+EXHAUSTIVE_TEST("0.6", 0, the_router_remembers_the_leader_that_any_reply_names) {
+    static const enum status statuses[] = {STATUS_NOT_FOUND, STATUS_INVALID, STATUS_BUSY,
+                                           STATUS_UNKNOWN_OUTCOME};
+    enum status status = draw_from(statuses);
+    uint64_t leader = draw_u64(1, SHARD_NODES);
+    open_script();
+    all_answer(STATUS_WRONG_RANGE);
+    answers(leader, status, &whole, leader);
+    assert_status(status, route(get_of("pear")));
+    assert_holds(0, calls - script[leader].calls < SHARD_NODES,
+                 "a %s reply has named the leader, but later attempts went to other nodes",
+                 status_name(status));
+    answers(leader, STATUS_OK, &whole, leader);
+    assert_takes(1, get_of("apple"));
+    close_script();
+}
+
 EXHAUSTIVE_TEST("0.6", 0, the_router_asks_every_node_in_turn) {
     uint64_t leader = draw_u64(1, SHARD_NODES);
     open_script();
@@ -153,7 +170,10 @@ EXHAUSTIVE_TEST("0.6", 5, other_commands_are_repeated_until_the_attempts_run_out
     open_script();
     all_answer(failure);
     assert_status(failure, route(draw_from(commands)));
-    assert_int_equal(SHARD_ATTEMPTS, calls);
+    assert_holds(0, calls == SHARD_ATTEMPTS,
+                 "after %s there were %u attempts instead of SHARD_ATTEMPTS; a get, a split and a "
+                 "move are safe to repeat",
+                 status_name(failure), calls);
     assert_holds(0, sim_now_ns(cluster.sim) >= SHARD_ATTEMPTS / 2 * SHARD_PAUSE_NS,
                  "after %s, the attempts should be SHARD_PAUSE_NS apart, or they cannot outlast an "
                  "election or a split",

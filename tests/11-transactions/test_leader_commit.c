@@ -1,7 +1,8 @@
 /* Step 1: a commit in one range. */
 #include <stdio.h>
 
-#include "harness.h"
+#include "property.h"
+#include "recent_writes.h"
 #include "txn_stage.h"
 
 /* ---- occ_latch ------------------------------------------------------------------------------- */
@@ -144,6 +145,29 @@ TEST("1.2", 4, a_commit_that_arrives_twice_takes_effect_once) {
         fail_msg(
             "A duplicate of a commit gets a different timestamp than the original: what is in the "
             "record?");
+    stage_close();
+}
+
+static size_t count_recent_writes(hlc_timestamp after) {
+    struct write_history history =
+        write_history_begin(stage.ranges[0].commands.recent, after, HLC_MAX, 1);
+    struct slice key;
+    hlc_timestamp timestamp;
+    size_t count = 0;
+    while (write_history_next(&history, &key, &timestamp))
+        count++;
+    return count;
+}
+
+TEST("1.2", 4, a_duplicate_of_a_commit_writes_nothing) {
+    stage_open((struct node_options){0});
+    struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
+    hlc_timestamp before = this_moment();
+    sends_commit(&part);
+    sends_commit(&part);
+    size_t count = count_recent_writes(before);
+    assert_holds(4, count == 1, "a commit of one key arrives twice, and writes %zu versions",
+                 count);
     stage_close();
 }
 
