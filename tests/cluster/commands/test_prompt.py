@@ -51,6 +51,15 @@ def a_script_with_lf_keeps_carriage_returns_in_its_strings():
 
 
 @test
+def a_line_break_in_a_string_does_not_decide_how_lines_end():
+    for quote in b"'", b"$q$":
+        for inside, outside, stored in [(b"\r\n", b"\n", b"\\r\\n"), (b"\r", b"\n", b"\\r"), (b"\n", b"\r\n", b"\\n"),
+                                        (b"\r\n", b"\r\n", b"\\n"), (b"\r", b"\r", b"\\n")]:
+            line = b"COPY (SELECT %sa%sb%s) TO stdout;%s" % (quote, inside, quote, outside)
+            equal((0, b"a%sb\n" % stored * 2, ""), sql(script=line * 2), repr(line))
+
+
+@test
 def copy_goes_both_ways_in_every_format():
     rows = b"".join(b"%d\t%s\\r\\n,\"\n" % (k, b"x" * 2000) for k in range(2000))  # several socket buffers
     new_table()
