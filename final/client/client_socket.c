@@ -161,6 +161,7 @@ static void start_tls(struct client_socket *link, const struct client_endpoint *
                                           .send = queue_bytes,
                                           .arg = &link->unsent};
     link->tls = tls_session_new(endpoint->credentials->tls, &options);
+    tls_session_offer(link->tls, "h2");
     if (!process_input(link, SLICE_EMPTY)) shutdown(link->fd, SHUT_RDWR);
 }
 

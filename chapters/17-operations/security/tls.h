@@ -50,6 +50,8 @@ struct tls_session_options {
 /* A client sends its first message in its first tls_session_read. */
 struct tls_session *tls_session_new(const struct tls_context *context,
                                     const struct tls_session_options *options);
+/* Of a client, before its first message: names its protocol by ALPN, such as "h2". */
+void tls_session_offer(struct tls_session *session, const char *protocol);
 /* NULL is fine. */
 void tls_session_free(struct tls_session *session);
 bool tls_session_established(const struct tls_session *session);

@@ -119,6 +119,20 @@ static enum status fail(struct tls_session *session) {
 
 /* ---- sessions ------------------------------------------------------------------------------- */
 
+/* A balancer may route by this name (SNI). RFC 6066 does not allow an address. */
+static void name_server(SSL *ssl, const char *host) {
+    ASN1_OCTET_STRING *address = a2i_IPADDRESS(host);
+    if (address == NULL && host[0] != '\0') (void)SSL_set_tlsext_host_name(ssl, host);
+    ASN1_OCTET_STRING_free(address);
+}
+
+void tls_session_offer(struct tls_session *session, const char *protocol) {
+    SSL *ssl = session->ssl;
+    char *list = mem_printf("%c%s", (int)strlen(protocol), protocol);
+    openssl_require(SSL_set_alpn_protos(ssl, (const uint8_t *)list, (unsigned)strlen(list)) == 0);
+    mem_free(list);
+}
+
 struct tls_session *tls_session_new(const struct tls_context *context,
                                     const struct tls_session_options *options) {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -136,6 +150,7 @@ struct tls_session *tls_session_new(const struct tls_context *context,
     tls_expect(SSL_get0_param(session->ssl), options->host, options->now_s);
     if (options->host != NULL) {
         session->host = mem_strdup(options->host);
+        name_server(session->ssl, session->host);
         SSL_set_connect_state(session->ssl);
     } else {
         SSL_set_accept_state(session->ssl);

@@ -172,6 +172,11 @@ static struct stream *dial(struct env_dialer *dialer, struct env *env, const cha
     return &tls->base;
 }
 
+void tls_stream_offer(struct stream *stream, const char *protocol) {
+    if (stream->ops->read == transport_read)
+        tls_session_offer(CONTAINER_OF(stream, struct tls_stream, base)->session, protocol);
+}
+
 void tls_endpoint_init(struct tls_endpoint *endpoint, struct tls_context *context) {
     *endpoint = (struct tls_endpoint){.dialer.dial = dial, .context = context};
 }

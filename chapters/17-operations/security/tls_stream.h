@@ -21,5 +21,7 @@ void tls_endpoint_init(struct tls_endpoint *endpoint, struct tls_context *contex
  * returns to the port, whose limits cover the handshake. Call it before any port_add. Plaintext
  * connections still reach their protocols, which must refuse them. */
 void tls_endpoint_listen(struct tls_endpoint *endpoint, struct port *port);
+/* Calls tls_session_offer for a stream that has just been dialed. Does nothing without TLS. */
+void tls_stream_offer(struct stream *stream, const char *protocol);
 
 #endif

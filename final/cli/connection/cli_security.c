@@ -81,9 +81,11 @@ static bool load_certificates(struct cli_credentials *credentials, const char *d
 
 bool cli_credentials_init(struct cli_credentials *credentials, const char *certs,
                           const char *user) {
-    *credentials = (struct cli_credentials){
-        .certs = certs,
-        .login = {.user = user, .respond = sql_client_scram_respond, .end = sql_client_scram_end}};
+    *credentials = (struct cli_credentials){.certs = certs,
+                                            .login = {.user = user,
+                                                      .respond = sql_client_scram_respond,
+                                                      .end = sql_client_scram_end,
+                                                      .offer = tls_stream_offer}};
     sql_client_set_login(&credentials->login);
     return certs == NULL || load_certificates(credentials, certs);
 }

@@ -232,6 +232,12 @@ static void cancel_closed(void *arg, struct stream *stream, enum status reason) 
     client->cancel_stream = NULL;
 }
 
+/* TLS that begins without an SSLRequest must name the protocol. */
+static void offer_protocol(struct stream *stream) {
+    if (process_login != NULL && process_login->offer != NULL)
+        process_login->offer(stream, "postgresql");
+}
+
 static void cancel_query(struct sql_client *client) {
     static const struct stream_handler handler = {.on_input = cancel_input,
                                                   .on_close = cancel_closed};
@@ -240,6 +246,7 @@ static void cancel_query(struct sql_client *client) {
     pg_send_cancel(&packet, client->backend_pid, client->backend_key);
     client->cancel_stream =
         env_dial_node(client->env, client->host, client->port, NS_PER_S, &handler, client);
+    offer_protocol(client->cancel_stream);
     stream_write(client->cancel_stream, buf_slice(&packet));
     buf_deinit(&packet);
 }
@@ -308,6 +315,7 @@ struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t p
     env_timer_init(&client->timeout, on_timeout, client);
     env_timer_init(&client->poll, on_poll, client);
     client->stream = env_dial_node(env, host, port, timeout_ns, &handler, client);
+    offer_protocol(client->stream);
     struct buf packet = BUF_INIT;
     if (process_login != NULL && process_login->user != NULL) user = process_login->user;
     pg_send_startup(&packet, user, database, settings);

@@ -40,6 +40,7 @@ struct sql_client_login {
     enum status (*respond)(void **state, struct stream *stream, const char *password,
                            struct slice request, struct error *error);
     void (*end)(void *state);
+    void (*offer)(struct stream *stream, const char *protocol); /* by ALPN; may be NULL */
 };
 
 /* Borrowed. Without it, clients do not authenticate. */

@@ -4,6 +4,8 @@ import functools
 import os
 import shutil
 import signal
+import socket
+import subprocess
 import threading
 from pathlib import Path
 
@@ -52,6 +54,27 @@ def plaintext_and_old_versions_of_tls_are_refused():
     within(psql(f"{cluster.libpq()} sslmode=disable", status=2), "requires TLS")
     within(psql(f"{cluster.libpq()} ssl_max_protocol_version=TLSv1.2", status=2), "protocol version")
     within(run("curl", "-qs", f"http://127.0.0.1:{cluster.port}/health"), '"health"')
+
+
+@test
+def clients_name_their_host_and_protocol_for_a_balancer():
+    certs = f"--certs={shared().certs}"
+    for words, protocol in (["kv", "get", "color"], b"\x02h2"), (["sql", "-c", "SELECT 1"], b"\x0apostgresql"):
+        for host in "localhost", "127.0.0.1":
+            port = free_ports(1)
+            with socket.create_server(("127.0.0.1", port)) as balancer:
+                balancer.settimeout(60)
+                client = subprocess.Popen([CAIRN, *words, certs, f"--host={host}", f"--port={port}", "--nodes=1"],
+                                          stderr=subprocess.DEVNULL)
+                try:
+                    hello = b""
+                    while protocol not in hello:  # the client may first ask for the cluster's nodes
+                        with balancer.accept()[0] as connection:
+                            hello = connection.recv(65536)
+                finally:
+                    client.kill()
+                    client.wait()
+            equal(host == "localhost", host.encode() in hello, f"{words[0]} to {host}")
 
 
 @test
