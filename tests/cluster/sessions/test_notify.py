@@ -128,6 +128,16 @@ def listeners_miss_nothing_while_the_leader_is_killed():
 
 
 @test
+def a_listener_whose_encoding_lacks_a_character_is_disconnected():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sender:
+        listener = cluster[1].connect()
+        listener.run("SET client_encoding = LATIN1; LISTEN price")
+        sender.run("NOTIFY price, '5 dollars'; NOTIFY price, '5 €'")
+        equal(("22P05", 1), (farewell(listener), len(listener.notifications)))
+        listener.close()
+
+
+@test
 def limits_fail_the_sender_or_disconnect_the_stuck_listener():
     send = "SELECT count(pg_notify('c', lpad(i::text, 7000, '{}'))) FROM generate_series(1, {}) i"
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sender, cluster[1].connect() as reader:
