@@ -54,7 +54,7 @@ def rewrite_rows(sql):
 
 
 def outdated(cluster):
-    return set(re.findall(r'index "(\w+)".*built below feature level 8', cairn(cluster, 0, "check")))
+    return set(re.findall(r'index "(\w+)".*built at a lower feature level', cairn(cluster, 0, "check")))
 
 
 def check_old_rules(sql):

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "sql_array.h"
+#include "sql_array_internal.h"
 #include "sql_datetime.h"
 #include "sql_registry.h"
 
@@ -147,18 +148,46 @@ static enum status name_object(struct sql_eval_context *context, const struct sq
     return sql_object_ask(context->objects, SQL_ASK_NAME, from, 1, context->arena, out, error);
 }
 
-enum status sql_print_to_text(struct sql_eval_context *context, const struct sql_datum *from,
-                              struct sql_datum *out, struct sql_error *error) {
+enum status sql_check_printable(const struct arena *arena, const struct sql_datum *value,
+                                struct sql_error *error) {
+    enum { TSQUERY_GROWTH = 8 }; /* its nodes are decoded */
+    if (value->type == SQL_ARRAY(SQL_NUMERIC))
+        return sql_budget_check(arena->budget, sql_array_digits(value), error);
+    if (value->type == SQL_TSQUERY)
+        return sql_budget_check(arena->budget, TSQUERY_GROWTH * (uint64_t)value->text.len, error);
+    return STATUS_OK;
+}
+
+/* An array of OIDs keeps its numbers. A new expression casts it to text[] first. */
+static enum status print_value(struct sql_eval_context *context, const struct sql_datum *from,
+                               struct sql_datum *out, struct sql_error *error) {
     if (sql_type_is_object(from->type)) {
         TRY(name_object(context, from, out, error));
         if (!out->is_null) return STATUS_OK;
         out->is_null = false;
     }
+    TRY(sql_check_printable(context->arena, from, error));
     struct buf text = BUF_INIT;
     sql_datum_print(from, context->clock, &text);
     enum status status = sql_text_result(context, buf_slice(&text), out, error);
     buf_deinit(&text);
     return status;
+}
+
+/* Replaces an array of regclass, or of its kin, by that of the names. */
+static enum status name_elements(struct sql_eval_context *context, struct sql_datum *value,
+                                 struct sql_error *error) {
+    if (!sql_type_is_array(value->type) || !sql_type_has_names(value->type) || !context->objects)
+        return STATUS_OK;
+    return sql_cast_datum(context, value, SQL_TYPED(SQL_ARRAY(SQL_TEXT)), SQL_CAST_EXPLICIT, value,
+                          error);
+}
+
+enum status sql_print_to_text(struct sql_eval_context *context, const struct sql_datum *from,
+                              struct sql_datum *out, struct sql_error *error) {
+    struct sql_datum value = *from;
+    TRY(name_elements(context, &value, error));
+    return print_value(context, &value, out, error);
 }
 
 /* 'stone', or '16384' as it is shown where there is no such table. */
@@ -235,7 +264,7 @@ static enum status fit_text(struct sql_eval_context *context, const struct sql_d
 
 static enum status print_to_fit(struct sql_eval_context *context, const struct sql_datum *from,
                                 struct sql_datum *out, struct sql_error *error) {
-    TRY(sql_print_to_text(context, from, out, error));
+    TRY(print_value(context, from, out, error));
     return fit_text(context, out, out, error);
 }
 
@@ -431,6 +460,7 @@ enum status sql_cast_datum(struct sql_eval_context *context, const struct sql_da
         struct sql_typed type = {to.type, to.type == SQL_INTERVAL ? to.typmod : -1};
         TRY(sql_datum_parse(context->arena, context->clock, type, source.text, out, error));
     } else if (cast != NULL && cast->function != NULL) {
+        if (cast == &to_text) TRY(name_elements(context, &source, error));
         TRY(cast->function(context, &source, out, error));
     }
     bool explicit_cast = cast_context == SQL_CAST_EXPLICIT;

@@ -2,6 +2,7 @@
 #include "sql_corrections.h"
 
 #include "sql_datetime.h"
+#include "sql_regex.h"
 #include "sql_text.h"
 
 static bool calls(const struct sql_expr *call, const char *names) {
@@ -29,7 +30,7 @@ static bool has_any(struct slice text, const char *const *parts) {
     return false;
 }
 
-static bool was_corrected(const struct sql_expr *call) {
+static bool was_corrected_at_level_8(const struct sql_expr *call) {
     static const char *const letter_classes[] = {
         "\\w",     "\\W",     "\\y",    "\\Y",     "\\m", "\\M", "[:alpha", "[:alnum", "[:upper",
         "[:lower", "[:punct", "[:word", "[:graph", "[:<", "[:>", "[:print", "[:blank", NULL};
@@ -45,7 +46,20 @@ static bool was_corrected(const struct sql_expr *call) {
     return !sql_text_is_ascii(text) || has_any(text, code_points);
 }
 
+static bool was_corrected_at_level_9(const struct sql_expr *call) {
+    if (!has_regex(call) || call->type == SQL_BOOL || call->call.function->args[1] != SQL_TEXT)
+        return false;
+    const struct sql_expr *pattern = sql_expr_strip_relabel(call->args[1]);
+    if (pattern->kind != SQL_EXPR_CONST) return true;
+    if (pattern->constant.is_null) return false;
+    bool is_similar = call->arg_count == 3 && calls(call, " substring "); /* its group is single */
+    return !is_similar && sql_regex_may_skip_groups(pattern->constant.text);
+}
+
 bool sql_calls_agree(const struct sql_expr *a, const struct sql_expr *b) {
     if (a->call.unicode != b->call.unicode && sql_call_reads_letters(a)) return false;
-    return a->call.uncorrected == b->call.uncorrected || !was_corrected(a);
+    if (a->call.answers == b->call.answers) return true;
+    bool spans_8 = a->call.answers == SQL_ANSWERS_0_11 || b->call.answers == SQL_ANSWERS_0_11;
+    bool spans_9 = a->call.answers == SQL_ANSWERS_LATEST || b->call.answers == SQL_ANSWERS_LATEST;
+    return !(spans_8 && was_corrected_at_level_8(a)) && !(spans_9 && was_corrected_at_level_9(a));
 }

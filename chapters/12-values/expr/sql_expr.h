@@ -13,6 +13,7 @@
 #define CAIRN_SQL_EXPR_H
 
 #include "sql_collation.h"
+#include "sql_corrections.h"
 #include "sql_function.h"
 #include "sql_object.h"
 
@@ -85,7 +86,7 @@ struct sql_expr {
              * bound to the call so that folding, indexes and ranges, which have no session, all
              * agree. */
             bool unicode;
-            bool uncorrected; /* it answers as release 0.11 did (sql_corrections.h) */
+            enum sql_answers answers;
             /* AT TIME ZONE 'MSK' in a session. Indexes and ranges have no tz database and would use
              * today's offset, so this call is not folded, matched or pushed down. */
             bool zone_history;
@@ -142,7 +143,8 @@ struct sql_eval_context {
     struct arena *arena; /* results: text, digits; whoever consumes the batch resets it */
     /* what a function keeps in `arena` from row to row; NULL before the first */
     void *kept;
-    bool unicode, uncorrected;   /* of the call that is being evaluated */
+    bool unicode;                /* of the call that is being evaluated */
+    enum sql_answers answers;    /* likewise */
     const struct sql_batch *row; /* the one that sql_expr_eval_datum sees; may be NULL */
     /* For version(), current_database(), current_schema(), current_user. NULL: empty text. */
     const char *version, *database, *schema, *user;

@@ -146,13 +146,19 @@ static enum status unless_stopped(const struct sql_evaluation *evaluation, enum 
     return pace_stopped(pace) ? sql_pace_check(pace, evaluation->error) : status;
 }
 
+/* Before each row, or the results of a batch could take a thousand times the budget. */
+static enum status check_memory(const struct sql_evaluation *evaluation) {
+    const struct arena *arena = evaluation->context->arena;
+    return arena->over_budget ? sql_arena_check(arena, evaluation->error) : STATUS_OK;
+}
+
 static enum status call_scalar(struct sql_expr_state *state, struct sql_evaluation *evaluation,
                                struct sql_selection rows) {
     const struct sql_expr *expr = state->expr;
     struct pace *pace = arena_pace(evaluation->context->arena);
     evaluation->context->kept = NULL;
     evaluation->context->unicode = expr->call.unicode;
-    evaluation->context->uncorrected = expr->call.uncorrected;
+    evaluation->context->answers = expr->call.answers;
     for (uint32_t i = 0; i < rows.count; i++) {
         uint32_t row = sql_selected(rows, i);
         uint64_t steps = 1; /* functions that do more than look at their arguments count it */
@@ -161,6 +167,7 @@ static enum status call_scalar(struct sql_expr_state *state, struct sql_evaluati
             steps += sql_datum_steps(&state->values[a]);
         }
         if (!pace_step(pace, steps)) break;
+        TRY(check_memory(evaluation));
         struct sql_datum result = {.type = expr->type};
         TRY(expr->call.function->scalar(evaluation->context, state->values, expr->arg_count,
                                         &result, evaluation->error));
@@ -208,6 +215,7 @@ static enum status cast_rows(struct sql_expr_state *state, struct sql_evaluation
         struct sql_datum from = sql_column_get(state->inputs[0], row);
         struct sql_datum result = from;
         if (!pace_step(arena_pace(arena), 1 + sql_datum_steps(&from))) break;
+        TRY(check_memory(evaluation));
         result.type = expr->enumeration ? from.type : expr->type;
         if (expr->enumeration) {
             TRY(sql_cast_to_enum(evaluation->context, expr->enumeration, expr->type, &result,

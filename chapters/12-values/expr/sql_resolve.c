@@ -16,7 +16,7 @@ static const char left_out[] =
     "jsonb_path_query_first_tz jsonb_populate_record jsonb_populate_recordset jsonb_set_lax "
     "numrange "
     "pg_current_xact_id pg_get_functiondef "
-    "pg_postmaster_start_time pg_size_bytes "
+    "pg_size_bytes "
     "plainto_tsquery point rollup setseed timeofday to_number to_tsquery to_tsvector ts_rank "
     "tsrange tstzrange txid_current websearch_to_tsquery "
     "json_to_tsvector jsonb_to_tsvector querytree ts_debug ts_parse ts_rewrite ts_stat "

@@ -1,6 +1,7 @@
 /* sql_functions_json_make.c - from SQL's values to JSON and back.
  *
  * json is put together as text; jsonb is the canonical form of that. */
+#include "json_string.h"
 #include "sql_array.h"
 #include "sql_json.h"
 #include "sql_registry.h"
@@ -10,6 +11,21 @@
 static bool is_number(enum sql_type type) {
     return type == SQL_INT2 || type == SQL_INT4 || type == SQL_INT8 || type == SQL_FLOAT4 ||
            type == SQL_FLOAT8 || type == SQL_NUMERIC;
+}
+
+/* In pieces, because an escape makes six bytes of one. */
+static enum status put_string(struct arena *arena, struct slice text, struct buf *out,
+                              struct sql_error *error) {
+    enum { PIECE_BYTES = 4096 };
+    buf_append_byte(out, '"');
+    for (size_t at = 0; at < text.len; at += PIECE_BYTES) {
+        size_t len = text.len - at < PIECE_BYTES ? text.len - at : PIECE_BYTES;
+        (void)pace_step(arena_pace(arena), len);
+        TRY(sql_text_may_grow(arena, out, error));
+        json_string_escape(out, slice_of(text.data + at, len));
+    }
+    buf_append_byte(out, '"');
+    return STATUS_OK;
 }
 
 static enum status put_array(struct arena *arena, const struct sql_clock *clock,
@@ -53,6 +69,8 @@ enum status sql_put_json(struct arena *arena, const struct sql_clock *clock,
     } else if (sql_type_is_array(value->type)) {
         TRY(put_array(arena, clock, value, out, error));
     } else {
+        TRY(sql_check_printable(arena, value, error));
+        enum status status = STATUS_OK;
         struct buf scratch = BUF_INIT;
         struct sql_clock iso = clock ? *clock : (struct sql_clock){0};
         iso.date_style = SQL_DATE_ISO;
@@ -64,8 +82,9 @@ enum status sql_put_json(struct arena *arena, const struct sql_clock *clock,
         else if (value->type == SQL_TIMESTAMP || value->type == SQL_TIMESTAMPTZ)
             put_moment(value, text, out);
         else
-            json_put_string(arena_pace(arena), text, out);
+            status = put_string(arena, text, out, error);
         buf_deinit(&scratch);
+        TRY(status);
     }
     return sql_text_may_grow(arena, out, error);
 }
@@ -85,9 +104,9 @@ enum status sql_put_json_name(struct arena *arena, const struct sql_clock *clock
         buf_append_string(&text, name->boolean ? "true" : "false");
     else
         sql_datum_print(name, clock, &text);
-    json_put_string(arena_pace(arena), buf_slice(&text), out);
+    enum status status = put_string(arena, buf_slice(&text), out, error);
     buf_deinit(&text);
-    return STATUS_OK;
+    return status;
 }
 
 enum status sql_take_json(struct arena *arena, struct buf *text, enum status status,

@@ -28,7 +28,7 @@ static enum status begin(struct sql_eval_context *context, struct slice text, st
     if (kept == NULL || !slice_equal(kept->pattern, pattern) ||
         !slice_equal(kept->options, options)) {
         kept = context->kept = ARENA_NEW(context->arena, struct kept);
-        struct sql_regex_rules rules = {context->unicode, context->uncorrected};
+        struct sql_regex_rules rules = {context->unicode, context->answers};
         TRY(sql_regex_compile_with(context->arena, pattern, options, rules, &kept->regex, error));
         kept->pattern = pattern;
         kept->options = options;
@@ -162,6 +162,7 @@ SCALAR(regexp_split_to_array) {
         last_end = match.end;
         if (search.match != NULL && !splits) continue;
         ARENA_GROW(context->arena, parts, count);
+        TRY(sql_arena_check(context->arena, error));
         struct sql_span part = {done, match.start};
         parts[count++] = sql_datum_text(SQL_TEXT, text_of(&search, part));
         done = match.end;

@@ -30,8 +30,11 @@ struct level {
     bool varies;       /* it has a quantifier or an alternative */
     size_t start;      /* where in `out` its parenthesis is */
     uint32_t groups_before;
-    bool needs_text;   /* the alternative at hand cannot match the empty string */
-    bool may_be_empty; /* an earlier alternative can */
+    bool needs_text;      /* the alternative at hand cannot match the empty string */
+    bool may_be_empty;    /* an earlier alternative can */
+    bool has_choice;      /* it has alternatives */
+    bool skips_groups;    /* a match of it need not set every group within it */
+    uint32_t alternative; /* with captures_all: the number of the one at hand */
 };
 
 struct translation {
@@ -52,6 +55,8 @@ struct translation {
     bool atom_needs_text; /* it cannot match the empty string */
     uint32_t complements; /* in the brackets at hand: a bit for each row of letter_classes */
     uint32_t depth, groups;
+    uint32_t *numbers, *parents, written_groups; /* as in sql_regex_pattern */
+    bool skips_groups, captures_all;
     uint32_t atoms_left; /* until the next callout */
     bool extracts_lookbehinds;
     struct sql_regex_lookbehind *lookbehinds;
@@ -135,7 +140,8 @@ static enum status code_point(struct translation *t, size_t digits) {
 }
 
 static enum status back_reference(struct translation *t, size_t len, unsigned group) {
-    bool closed = group <= t->groups && t->lookarounds == 0;
+    bool closed = group <= t->written_groups && t->lookarounds == 0;
+    if (closed) group = t->numbers[group];
     for (uint32_t depth = 1; depth <= t->depth; depth++)
         closed &= t->levels[depth].group != group;
     if (!closed) return invalid(t, "invalid backreference number");
@@ -150,7 +156,7 @@ static enum status back_reference(struct translation *t, size_t len, unsigned gr
 static enum status numeric_escape(struct translation *t, bool in_brackets) {
     size_t len = 1;
     unsigned group = number(t, &len), code = 0;
-    if (at(t, 1) != '0' && (len == 2 || group <= t->groups))
+    if (at(t, 1) != '0' && (len == 2 || group <= t->written_groups))
         return in_brackets ? invalid(t, "invalid escape \\ sequence")
                            : back_reference(t, len, group);
     for (len = 1; len <= 3 && at(t, len) >= '0' && at(t, len) <= '7' && code < 040; len++)
@@ -237,7 +243,7 @@ static const struct {
 };
 
 static bool has_unicode_letters(const struct translation *t) {
-    return t->rules.unicode && !t->rules.uncorrected;
+    return t->rules.unicode && t->rules.answers < SQL_ANSWERS_0_11;
 }
 
 /* Brackets cannot hold a complement. It is noted in t->complements, and leaves \p{Cs} there, which
@@ -294,7 +300,9 @@ static bool word_boundary(struct translation *t) {
 
 /* In the locale C only ASCII letters have a case, but PCRE2 folds all. */
 static void fold_only_ascii(struct translation *t) {
-    if (t->rules.unicode || t->rules.uncorrected || (t->flags & PCRE2_CASELESS) == 0) return;
+    if (t->rules.unicode || t->rules.answers == SQL_ANSWERS_0_11 ||
+        (t->flags & PCRE2_CASELESS) == 0)
+        return;
     const char *atom = take_back(t, t->atom);
     if (sql_text_is_ascii(slice_of_string(atom)) && !strstr(atom, "\\x{"))
         buf_append_string(&t->out, atom);
@@ -371,6 +379,35 @@ static enum status brackets(struct translation *t) {
     return STATUS_OK;
 }
 
+/* Returns its number. */
+static uint32_t add_capture(struct translation *t, uint32_t parent) {
+    t->groups++;
+    buf_append_byte(&t->preferences, UNDECIDED);
+    buf_append_byte(&t->repeats_empty, false);
+    ARENA_GROW(t->arena, t->parents, t->groups);
+    t->parents[t->groups] = parent;
+    return t->groups;
+}
+
+static void open_alternative(struct translation *t) {
+    struct level *level = &t->levels[t->depth];
+    level->alternative = add_capture(t, level->group);
+    buf_append_byte(&t->out, '(');
+}
+
+/* Within a constraint, parentheses do not capture. */
+static void open_plain_group(struct translation *t, bool is_written) {
+    struct level *level = &t->levels[t->depth];
+    if (t->lookarounds == 0 && (is_written || t->captures_all))
+        level->group = add_capture(t, t->levels[t->depth - 1].alternative);
+    (void)replace(t, is_written ? "(" : "(?:", level->group > 0 ? "(" : "(?:");
+    if (level->group > 0 && t->captures_all) open_alternative(t);
+    if (level->group == 0 || !is_written) return;
+    t->written_groups++;
+    ARENA_GROW(t->arena, t->numbers, t->written_groups);
+    t->numbers[t->written_groups] = level->group;
+}
+
 static enum status open_group(struct translation *t) {
     if (t->depth == DEPTH_MAX) return invalid(t, "parentheses are too deeply nested");
     struct level *level = &t->levels[++t->depth];
@@ -378,21 +415,16 @@ static enum status open_group(struct translation *t) {
         (struct level){.preference = UNDECIDED, .start = t->out.len, .groups_before = t->groups};
     t->operand = false;
     t->atoms_left = 0;
-    if (at(t, 1) != '?') {
-        if (t->lookarounds == 0) { /* within a constraint, parentheses do not capture */
-            level->group = ++t->groups;
-            buf_append_byte(&t->preferences, UNDECIDED);
-            buf_append_byte(&t->repeats_empty, false);
-        }
-        (void)replace(t, "(", level->group > 0 ? "(" : "(?:");
+    if (at(t, 1) != '?' || at(t, 2) == ':') {
+        open_plain_group(t, at(t, 1) != '?');
         return STATUS_OK;
     }
     bool behind = at(t, 2) == '<';
     uint8_t kind = at(t, behind ? 3 : 2);
-    bool known = kind != 0 && strchr(behind ? "=!" : ":=!", kind) != NULL;
+    bool known = kind != 0 && strchr("=!", kind) != NULL;
     if (!known) return invalid(t, "quantifier operand invalid");
-    level->looks_around = kind != ':';
-    t->lookarounds += level->looks_around;
+    level->looks_around = true;
+    t->lookarounds++;
     copy(t, behind ? 4 : 3);
     return STATUS_OK;
 }
@@ -416,7 +448,11 @@ static enum status extract_lookbehind(struct translation *t, size_t start) {
 
 static enum status close_group(struct translation *t) {
     if (t->depth == 0) return invalid(t, "parentheses () not balanced");
-    const struct level *level = &t->levels[t->depth--];
+    struct level *level = &t->levels[t->depth--];
+    level->skips_groups |=
+        level->has_choice && t->groups > level->groups_before + (level->group > 0);
+    t->levels[t->depth].skips_groups |= level->skips_groups;
+    if (level->alternative > 0) buf_append_byte(&t->out, ')');
     if (level->group > 0) t->preferences.data[level->group - 1] = (uint8_t)level->preference;
     t->lookarounds -= level->looks_around;
     t->operand = !level->looks_around;
@@ -456,7 +492,14 @@ static enum status read_bound(struct translation *t, struct repetition *out) {
 /* Of the group that has just been closed, and those within it. */
 static void note_empty_iterations(struct translation *t) {
     for (uint32_t i = t->levels[t->depth + 1].groups_before; i < t->groups; i++)
-        t->repeats_empty.data[i] = !t->rules.uncorrected;
+        t->repeats_empty.data[i] = t->rules.answers < SQL_ANSWERS_0_11;
+}
+
+/* Of the group that has just been closed. */
+static void note_skipped_groups(struct translation *t, struct repetition count) {
+    const struct level *closed = &t->levels[t->depth + 1];
+    if (count.high > 1) t->skips_groups |= closed->skips_groups;
+    if (count.low == 0) t->levels[t->depth].skips_groups |= t->groups > closed->groups_before;
 }
 
 static enum status quantifier(struct translation *t) {
@@ -470,6 +513,7 @@ static enum status quantifier(struct translation *t) {
     /* PostgreSQL reads x+ as x*x, whose last iteration is empty, too. */
     if (t->atom == SIZE_MAX && !t->atom_needs_text && count.low == 0 && count.high > 1 && !lazy)
         note_empty_iterations(t);
+    if (t->atom == SIZE_MAX) note_skipped_groups(t, count);
     if (count.low == 0) t->atom_needs_text = false;
     /* The DFA matcher counts what a+ repeats, and takes a state a number; of aa* it has one. */
     if (at(t, 0) == '+' && t->atom != SIZE_MAX) {
@@ -495,10 +539,16 @@ static void plain(struct translation *t, uint8_t c) {
         t->levels[t->depth].varies = true;
         t->levels[t->depth].may_be_empty |= !t->levels[t->depth].needs_text;
         t->levels[t->depth].needs_text = false;
+        t->levels[t->depth].has_choice = true;
         t->in_choice |= t->depth > 0;
         t->atoms_left = 0;
     }
     if (c == '{') buf_append_byte(&t->out, '\\'); /* newer versions of PCRE2 read {,3} as a bound */
+    if (c == '|' && t->levels[t->depth].alternative > 0) {
+        (void)replace(t, "|", ")|");
+        open_alternative(t);
+        return;
+    }
     copy(t, sql_utf8_offset(t->rest, 1));
 }
 
@@ -551,6 +601,7 @@ static enum status simple_item(struct translation *t, uint8_t c) {
 static enum status translate(struct translation *t) {
     while (t->rest.len > 0) {
         if (skip_ignored(t)) continue;
+        TRY(sql_budget_check(t->arena->budget, t->out.len, t->error));
         uint8_t c = at(t, 0);
         bool repeats = strchr("*+?", c) != NULL || (c == '{' && is_digit(at(t, 1)));
         if (!repeats) end_atom(t);
@@ -577,61 +628,7 @@ static void translate_literal(struct translation *t) {
     }
 }
 
-/* ---- options -------------------------------------------------------------------------------- */
-
-/* Those of the functions, and of (?i) at the beginning of a pattern. Later ones win. */
-static const struct {
-    uint8_t letter;
-    uint32_t off, on;
-} letters[] = {
-    {'i', 0, PCRE2_CASELESS},
-    {'c', PCRE2_CASELESS, 0},
-    {'m', PCRE2_DOTALL, PCRE2_MULTILINE},
-    {'n', PCRE2_DOTALL, PCRE2_MULTILINE},
-    {'p', PCRE2_DOTALL | PCRE2_MULTILINE, 0},
-    {'s', PCRE2_MULTILINE, PCRE2_DOTALL},
-    {'w', 0, PCRE2_DOTALL | PCRE2_MULTILINE},
-    {'q', 0, PCRE2_LITERAL},
-    {'x', 0, PCRE2_EXTENDED},
-    {'t', PCRE2_EXTENDED, 0},
-    {'g', 0, 0}, /* all matches: the function's business */
-};
-
-static enum status set_options(struct translation *t, struct slice options) {
-    for (size_t i = 0; i < options.len; i++) {
-        size_t at = 0;
-        while (at < ARRAY_LEN(letters) && letters[at].letter != options.data[i])
-            at++;
-        if (at == ARRAY_LEN(letters) && (options.data[i] == 'b' || options.data[i] == 'e'))
-            return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                 "regular expression option \"%c\" is not supported",
-                                 options.data[i]);
-        if (at == ARRAY_LEN(letters))
-            return sql_error_set(t->error, SQLSTATE_INVALID_PARAMETER_VALUE,
-                                 "invalid regular expression option: \"%.*s\"",
-                                 (int)sql_utf8_offset(slice_from(options, i), 1),
-                                 (const char *)options.data + i);
-        t->flags = (t->flags & ~letters[at].off) | letters[at].on;
-    }
-    return STATUS_OK;
-}
-
-/* ***: and ***= say how to read the rest, (?in) has options. */
-static enum status director(struct translation *t) {
-    if ((t->flags & PCRE2_LITERAL) != 0) return STATUS_OK;
-    struct slice literal = SLICE_LITERAL("***="), advanced = SLICE_LITERAL("***:");
-    if (slice_has_prefix(t->rest, literal)) t->flags |= PCRE2_LITERAL;
-    if (slice_has_prefix(t->rest, literal) || slice_has_prefix(t->rest, advanced))
-        t->rest = slice_from(t->rest, literal.len);
-    size_t len = 2;
-    while (is_letter(at(t, len)))
-        len++;
-    bool has_options = at(t, 0) == '(' && at(t, 1) == '?' && len > 2 && at(t, len) == ')';
-    if (!has_options || (t->flags & PCRE2_LITERAL) != 0) return STATUS_OK;
-    TRY(set_options(t, slice_of(t->rest.data + 2, len - 2)));
-    t->rest = slice_from(t->rest, len + 1);
-    return STATUS_OK;
-}
+/* ---- the whole pattern ----------------------------------------------------------------------- */
 
 static struct sql_regex_pattern result_of(const struct translation *t, struct arena *arena) {
     bool *shortest = ARENA_ARRAY(arena, bool, t->groups + 1);
@@ -645,6 +642,10 @@ static struct sql_regex_pattern result_of(const struct translation *t, struct ar
         .text = slice_of(arena_string(arena, buf_slice(&t->out)), t->out.len),
         .flags = t->flags & ~(uint32_t)(PCRE2_EXTENDED | PCRE2_LITERAL),
         .groups = t->groups,
+        .written_groups = t->written_groups,
+        .numbers = t->numbers,
+        .skips_groups = t->skips_groups,
+        .parents = t->captures_all ? t->parents : NULL,
         .shortest = shortest,
         .repeats_empty = repeats_empty,
         .choices_end = t->choices_end,
@@ -656,8 +657,9 @@ static struct sql_regex_pattern result_of(const struct translation *t, struct ar
 static enum status translate_whole(struct translation t, struct slice options,
                                    struct sql_regex_pattern *out) {
     enum status status = STATUS_OK;
-    TRY(set_options(&t, options));
-    TRY(director(&t));
+    TRY(sql_regex_read_options(options, &t.rest, &t.flags, t.error));
+    ARENA_GROW(t.arena, t.numbers, 0);
+    ARENA_GROW(t.arena, t.parents, 0);
     /* In a group, all alternatives pass the callouts at both ends of the pattern. */
     put_callout(&t, CALLOUT_ATTEMPT);
     buf_append_string(&t.out, "(?:");
@@ -686,6 +688,8 @@ enum status sql_regex_translate(struct arena *arena, struct slice pattern, struc
     if (pattern.len > PATTERN_BYTES_MAX) return invalid(&t, SQL_REGEX_TOO_COMPLEX);
     t.extracts_lookbehinds = true;
     TRY(translate_whole(t, options, out));
+    t.captures_all = out->skips_groups && rules.answers == SQL_ANSWERS_LATEST;
+    if (t.captures_all) TRY(translate_whole(t, options, out));
     if (out->lookbehind_count == 0) return STATUS_OK;
     struct sql_regex_pattern *in_one_piece = ARENA_NEW(arena, struct sql_regex_pattern);
     out->in_one_piece = in_one_piece;

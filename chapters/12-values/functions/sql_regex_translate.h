@@ -28,8 +28,16 @@ struct sql_regex_lookbehind {
 
 struct sql_regex_pattern {
     struct slice text;
-    uint32_t flags;            /* PCRE2's options */
-    uint32_t groups;           /* the number of capturing groups */
+    uint32_t flags;  /* PCRE2's options */
+    uint32_t groups; /* the number of capturing groups in `text` */
+    /* Those that the user wrote, and the number in `text` of each; [0] is 0. */
+    uint32_t written_groups;
+    const uint32_t *numbers;
+    /* A repetition can skip a group within it, which PCRE2 then leaves as an earlier one set it. */
+    bool skips_groups;
+    /* Then, under the latest answers, `text` also captures every other group and each alternative,
+     * and this has the number of the group around each one, or 0. Otherwise NULL. */
+    const uint32_t *parents;
     const bool *shortest;      /* non-greedy? [0] is the whole pattern, the groups follow */
     const bool *repeats_empty; /* likewise: it is in a loop that may end with an empty iteration */
     size_t choices_end; /* where in `text` the last group with alternatives ends; 0: none has */
@@ -40,6 +48,10 @@ struct sql_regex_pattern {
     const struct sql_regex_pattern *in_one_piece;
 };
 
+/* Applies `options` to *flags, and then those that begin the pattern, which it removes. 22023 for
+ * an unknown letter, 0A000 for another syntax. */
+enum status sql_regex_read_options(struct slice options, struct slice *pattern, uint32_t *flags,
+                                   struct sql_error *error) MUST_CHECK;
 /* Arguments and errors are those of sql_regex_compile_with. The result lives in `arena`. */
 enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
                                 struct sql_regex_rules rules, struct sql_regex_pattern *out,

@@ -107,6 +107,22 @@ static uint64_t count_digits(const struct sql_array *array) {
     return digits;
 }
 
+uint64_t sql_array_digits(const struct sql_datum *datum) {
+    struct sql_array array;
+    struct reader reader = sql_array_read(datum, &array);
+    struct arena arena;
+    uint64_t digits = 0;
+    arena_init(&arena, 0);
+    for (uint32_t i = 0; i < array.count; i++) {
+        struct sql_datum element = row_element_get(&reader, SQL_NUMERIC, &arena);
+        struct sql_array one = sql_array_of(SQL_NUMERIC, &element, 1);
+        digits += count_digits(&one);
+        arena_reset(&arena);
+    }
+    arena_deinit(&arena);
+    return digits;
+}
+
 static enum status put_dimensions(const struct sql_array *array, struct buf *out,
                                   struct sql_error *error) {
     put_u8(out, (uint8_t)array->dimensions);

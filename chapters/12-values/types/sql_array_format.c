@@ -273,12 +273,14 @@ void sql_vector_print(const struct sql_datum *datum, const struct sql_clock *clo
 enum status sql_vector_parse(const struct sql_input *input, struct slice text,
                              struct sql_datum *out, struct sql_error *error) {
     struct sql_typed element = SQL_TYPED(sql_type_element(input->type.type));
-    struct sql_datum *elements = ARENA_ARRAY(input->arena, struct sql_datum, text.len / 2 + 1);
+    struct sql_datum *elements = NULL;
     uint32_t count = 0;
     for (text = scan_trim(text); text.len > 0; text = scan_trim(text)) {
         struct slice word = text;
         for (word.len = 0; word.len < text.len && !is_blank(text.data[word.len]); word.len++)
             ;
+        ARENA_GROW(input->arena, elements, count);
+        TRY(sql_arena_check(input->arena, error));
         TRY(sql_datum_parse(input->arena, NULL, element, word, &elements[count++], error));
         text = slice_from(text, word.len);
     }

@@ -12,5 +12,7 @@ void sql_array_skip(struct reader *reader, enum sql_type element, uint64_t count
 enum status sql_array_join(struct arena *arena, const struct sql_array *shape,
                            const struct sql_datum *left, const struct sql_datum *right,
                            struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+/* About how many digits a numeric[] has when it is printed. */
+uint64_t sql_array_digits(const struct sql_datum *datum);
 
 #endif

@@ -61,27 +61,27 @@ struct target {
 };
 
 static enum status bind_targets_as(struct binder *binder, const struct ast_conflict *conflict,
-                                   bool corrected, struct target *out) {
-    bool of_statement = binder->build->uncorrected;
+                                   enum sql_answers answers, struct target *out) {
+    enum sql_answers of_statement = binder->build->answers;
     enum status status = STATUS_OK;
-    binder->build->uncorrected = !corrected;
+    binder->build->answers = answers;
     out->keys = ARENA_ARRAY(binder->arena, struct sql_expr *, conflict->target.count);
     for (size_t i = 0; i < conflict->target.count && status == STATUS_OK; i++)
         status = bind_target(binder, conflict->target.items[i], &out->keys[i]);
     if (status == STATUS_OK && conflict->target_where != NULL)
         status = bind_target(binder, conflict->target_where, &out->where);
-    binder->build->uncorrected = of_statement;
+    binder->build->answers = of_statement;
     return status;
 }
 
 /* The target is bound as each index was (sql_corrections.h), so that it names old ones too. */
 static enum status by_columns(struct binder *binder, const struct ast_conflict *conflict,
                               const struct sql_table *table, struct bound_conflict *out) {
-    struct target targets[2] = {0};
+    struct target targets[SQL_ANSWERS_COUNT] = {0};
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
-        struct target *target = &targets[index->corrected];
-        if (!target->keys) TRY(bind_targets_as(binder, conflict, index->corrected, target));
+        struct target *target = &targets[index->answers];
+        if (!target->keys) TRY(bind_targets_as(binder, conflict, index->answers, target));
         if (is_over(index, target->keys, (uint32_t)conflict->target.count) &&
             implies(target->where, index->bound_predicate))
             add_arbiter(binder, out, i);

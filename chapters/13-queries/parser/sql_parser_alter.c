@@ -1,12 +1,33 @@
 /* sql_parser_alter.c - ALTER TABLE: a list of actions, each with its own words. */
 #include "mem.h"
+#include "sql_datetime.h"
 #include "sql_parser_internal.h"
 
 static const struct parser_refusal refused_actions[] = {
-    {KW_OWNER, "this form of OWNER TO is"},     {KW_ENABLE, "ALTER TABLE ... ENABLE is"},
-    {KW_DISABLE, "ALTER TABLE ... DISABLE is"}, {KW_INHERIT, "ALTER TABLE ... INHERIT is"},
-    {KW_ATTACH, "ALTER TABLE ... ATTACH is"},   {KW_REPLICA, "ALTER TABLE ... REPLICA is"},
+    {KW_OWNER, "this form of OWNER TO is"},
+    {KW_ENABLE, "ALTER TABLE ... ENABLE is"},
+    {KW_DISABLE, "ALTER TABLE ... DISABLE is"},
+    {KW_REPLICA, "ALTER TABLE ... REPLICA is"},
 };
+
+/* Features that a word among the first three of an action stands for, after one of `leaders`. */
+static void refuse_feature(struct parser *parser) {
+    static const char leaders[] = " enable disable force no attach detach always replica ";
+    static const struct {
+        const char *word, *what;
+    } features[] = {{"row", "row-level security is"},
+                    {"rule", "rules are"},
+                    {"inherit", "table inheritance is"},
+                    {"partition", "partitioning is"}};
+    for (uint32_t n = 0; n < 3; n++) {
+        const char *word = parser_peek(parser, n)->name;
+        if (word == NULL) return;
+        for (size_t i = 0; i < ARRAY_LEN(features); i++)
+            if (strcmp(word, features[i].word) == 0)
+                parser_refuse(parser, parser_position(parser), features[i].what);
+        if (!sql_is_among(slice_of_string(word), leaders)) return;
+    }
+}
 
 static void add(struct parser *parser, struct ast_alter_table *alter,
                 struct ast_alter_action *action) {
@@ -180,6 +201,7 @@ bool parser_at_set_logging(struct parser *parser) {
 
 static void one_action(struct parser *parser, struct ast_alter_table *alter,
                        struct ast_alter_action *action) {
+    refuse_feature(parser);
     parser_refuse_any(parser, refused_actions, ARRAY_LEN(refused_actions));
     if (parser_accept(parser, KW_ADD)) {
         add(parser, alter, action);

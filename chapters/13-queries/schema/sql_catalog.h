@@ -21,6 +21,7 @@
 
 #include "sql_ast.h"
 #include "sql_catalog_object.h"
+#include "sql_corrections.h"
 
 struct sql_expr;
 struct sql_column_statistics;
@@ -55,7 +56,7 @@ struct sql_table_column {
     const struct sql_datum *missing;
     /* AST_STORED: over the columns, by indexes into `columns` */
     const struct sql_expr *bound_value;
-    bool corrected; /* AST_STORED: it was created at feature level 8 (sql_corrections.h) */
+    enum sql_answers answers; /* AST_STORED: those with which it was created */
     const struct sql_column_statistics *statistics; /* sql_statistics.h; NULL: never analyzed */
     struct sql_column_options options;
 };
@@ -65,7 +66,7 @@ struct sql_table_check {
     const char *name;
     const char *text;
     const struct sql_expr *bound;
-    bool corrected; /* it was created at feature level 8 (sql_corrections.h) */
+    enum sql_answers answers; /* those with which it was created */
     enum sql_schema_state state;
     bool not_valid;      /* rule 7 */
     const char *comment; /* NULL: none */
@@ -113,8 +114,8 @@ struct sql_index {
     bool primary;          /* while it is being added: it becomes the key of the rows */
     const char *predicate; /* of a partial index, in SQL; NULL: it has all rows */
     const struct sql_expr *bound_predicate;
-    bool corrected;    /* it was built at feature level 8 (sql_corrections.h) */
-    uint32_t replaces; /* the id of the index that REINDEX rebuilds as this one; 0: none */
+    enum sql_answers answers; /* those with which it was built */
+    uint32_t replaces;        /* the id of the index that REINDEX rebuilds as this one; 0: none */
     enum sql_schema_state state;
     enum sql_index_method method;
     bool nulls_not_distinct;    /* in a unique index, NULLs equal each other */

@@ -108,7 +108,7 @@ static enum status bind_tree(struct sql_context *context, struct sql_prepared *p
         .arena = &prepared->arena,
         .clock = &context->clock,
         .unicode = context->catalog.unicode,
-        .uncorrected = sql_is_uncorrected(context->server),
+        .answers = sql_server_answers(context->server),
         .objects = &context->objects,
         .sees_write_only = inner->sees_write_only,
         .param_count = inner->value_count,

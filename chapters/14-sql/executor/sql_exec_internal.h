@@ -47,10 +47,10 @@ struct sql_node {
 struct sql_exec {
     struct arena arena; /* states */
     const struct sql_row_source *source;
-    struct sql_eval_context eval;     /* what each node's context is made of */
-    struct sql_subqueries subqueries; /* asked by expressions */
-    uint32_t outer_count;             /* of subqueries.values */
-    struct sql_answers **answers;     /* by number of the query; NULL: not asked yet */
+    struct sql_eval_context eval;       /* what each node's context is made of */
+    struct sql_subqueries subqueries;   /* asked by expressions */
+    uint32_t outer_count;               /* of subqueries.values */
+    struct sql_known_answers **answers; /* by number of the query; NULL: not asked yet */
     uint32_t answers_count;
     struct sql_shared_state *shared; /* a list of queries that several read */
     struct sql_node *root;
@@ -113,7 +113,7 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
 /* While a subquery runs: sets its OUTER values to those of the first question that has no cached
  * answer and is at least *ahead rows past the current one, and updates *ahead. False if there is
  * none. With *ahead 0 it restores the values of the current question. */
-bool sql_exec_peek_question(struct sql_answers *answers, uint32_t *ahead);
+bool sql_exec_peek_question(struct sql_known_answers *answers, uint32_t *ahead);
 void sql_exec_end_subqueries(struct sql_exec *exec);
 void sql_exec_end_shared(struct sql_exec *exec);
 /* What expressions of kind OUTER find under that number. Borrowed. */
@@ -121,8 +121,8 @@ void sql_exec_set_outer(struct sql_exec *exec, uint32_t slot, const struct sql_d
 
 /* sql_exec_prefetch.c: makes a scan of a correlated subquery read for many outer rows at a time.
  * NULL if no scan below `root` qualifies. */
-struct sql_prefetch *sql_prefetch_new(struct sql_answers *answers, enum sql_subquery_kind kind,
-                                      struct sql_node *root);
+struct sql_prefetch *sql_prefetch_new(struct sql_known_answers *answers,
+                                      enum sql_subquery_kind kind, struct sql_node *root);
 void sql_prefetch_end(struct sql_prefetch *prefetch); /* NULL is fine */
 
 /* For joins of one left row with many right ones (sql_exec_join.c): the left columns become

@@ -224,7 +224,7 @@ static enum status next_row(struct sql_node *node, struct function_call *call,
             if (function->columns != NULL) call->out[c].type = function->columns[c].type;
         }
         node->context.unicode = call->expr->call.unicode;
-        node->context.uncorrected = call->expr->call.uncorrected;
+        node->context.answers = call->expr->call.answers;
         TRY(function->rows(&node->context, &call->rows, call->out, &more, error));
     }
     call->ended = !more;

@@ -24,7 +24,7 @@ struct span_rows {
 
 struct sql_prefetch {
     struct sql_row_source source; /* what the scan reads from */
-    struct sql_answers *answers;
+    struct sql_known_answers *answers;
     struct sql_node *scan;
     struct row_decoder decoder; /* of the columns that the bounds fix, into `key` */
     struct sql_batch key;       /* one row */
@@ -256,8 +256,8 @@ static void init_key(struct sql_prefetch *prefetch, struct arena *arena) {
     prefetch->prefix = ARENA_ARRAY(arena, struct sql_datum, count);
 }
 
-struct sql_prefetch *sql_prefetch_new(struct sql_answers *answers, enum sql_subquery_kind kind,
-                                      struct sql_node *root) {
+struct sql_prefetch *sql_prefetch_new(struct sql_known_answers *answers,
+                                      enum sql_subquery_kind kind, struct sql_node *root) {
     struct sql_node *scan =
         find_scan(root, kind == SQL_SUBQUERY_EXISTS || kind == SQL_SUBQUERY_ANY);
     if (!scan) return NULL;

@@ -10,7 +10,7 @@
 
 enum { ANSWERS_MAX = 10000 }; /* remembered at a time */
 
-struct sql_answers {
+struct sql_known_answers {
     const struct sql_expr *expr;
     struct sql_node *root;
     enum sql_type *types;       /* of the values asked with, then of the answer */
@@ -24,7 +24,7 @@ struct sql_answers {
     struct sql_datum **rows; /* of SET (a, b) = (query), by question; NULL: it has found none */
 };
 
-static void forget(struct sql_answers *answers) {
+static void forget(struct sql_known_answers *answers) {
     arena_reset(&answers->memory);
     sql_row_store_init(&answers->store, &answers->memory, answers->types,
                        answers->expr->arg_count + 1);
@@ -32,9 +32,9 @@ static void forget(struct sql_answers *answers) {
 }
 
 static enum status start(struct sql_exec *exec, const struct sql_expr *expr,
-                         struct sql_answers **out, struct sql_error *error) {
+                         struct sql_known_answers **out, struct sql_error *error) {
     uint32_t count = expr->arg_count;
-    struct sql_answers *answers = ARENA_NEW(&exec->arena, struct sql_answers);
+    struct sql_known_answers *answers = ARENA_NEW(&exec->arena, struct sql_known_answers);
     *out = answers;
     answers->expr = expr;
     answers->types = ARENA_ARRAY(&exec->arena, enum sql_type, count + 1);
@@ -55,7 +55,7 @@ static enum status start(struct sql_exec *exec, const struct sql_expr *expr,
 
 /* The states of a query, by its number. */
 static enum status find(struct sql_exec *exec, const struct sql_expr *expr,
-                        struct sql_answers **out, struct sql_error *error) {
+                        struct sql_known_answers **out, struct sql_error *error) {
     uint32_t number = expr->subquery->number;
     while (exec->answers_count <= number) {
         ARENA_GROW(&exec->arena, exec->answers, exec->answers_count);
@@ -70,13 +70,13 @@ static enum status find(struct sql_exec *exec, const struct sql_expr *expr,
 
 /* ---- running --------------------------------------------------------------------------------- */
 
-static bool yields_row(const struct sql_answers *answers) {
+static bool yields_row(const struct sql_known_answers *answers) {
     return answers->expr->subquery->kind == SQL_SUBQUERY_VALUE &&
            answers->root->plan->column_count > 1;
 }
 
 /* The other columns are asked the same questions next. `batch` is NULL if there is no row. */
-static void keep_row(struct sql_answers *answers, const struct sql_batch *batch) {
+static void keep_row(struct sql_known_answers *answers, const struct sql_batch *batch) {
     const struct sql_questions *questions = &answers->questions;
     if (questions->current == 0) {
         forget(answers);
@@ -91,7 +91,7 @@ static void keep_row(struct sql_answers *answers, const struct sql_batch *batch)
     answers->rows[questions->current] = row;
 }
 
-static enum status first_value(struct sql_answers *answers, struct arena *arena,
+static enum status first_value(struct sql_known_answers *answers, struct arena *arena,
                                struct sql_datum *out, struct sql_error *error) {
     struct sql_node *root = answers->root;
     struct sql_batch *batch;
@@ -146,8 +146,8 @@ static enum status all_values(struct sql_node *root, struct arena *arena, struct
     return sql_array_close(arena, &array, out, error);
 }
 
-static enum status run(struct sql_exec *exec, struct sql_answers *answers, struct arena *arena,
-                       struct sql_datum *out, struct sql_error *error) {
+static enum status run(struct sql_exec *exec, struct sql_known_answers *answers,
+                       struct arena *arena, struct sql_datum *out, struct sql_error *error) {
     struct sql_node *root = answers->root;
     struct sql_batch *batch;
     sql_exec_rescan_node(root);
@@ -179,7 +179,7 @@ static bool is_exact(const struct sql_column *const *args, uint32_t count, uint3
     return true;
 }
 
-static uint32_t recall(struct sql_answers *answers, const struct sql_column *const *args,
+static uint32_t recall(struct sql_known_answers *answers, const struct sql_column *const *args,
                        uint32_t row, uint64_t hash) {
     uint32_t count = answers->expr->arg_count;
     uint32_t number = sql_row_index_first(&answers->index, hash);
@@ -198,7 +198,7 @@ void sql_exec_set_outer(struct sql_exec *exec, uint32_t slot, const struct sql_d
     exec->subqueries.values[slot] = *value;
 }
 
-bool sql_exec_peek_question(struct sql_answers *answers, uint32_t *ahead) {
+bool sql_exec_peek_question(struct sql_known_answers *answers, uint32_t *ahead) {
     const struct sql_questions *questions = &answers->questions;
     const struct sql_column *const *args = questions->args;
     uint32_t count = answers->expr->arg_count;
@@ -221,7 +221,7 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
                          struct sql_error *error) {
     struct sql_exec *exec = CONTAINER_OF(subqueries, struct sql_exec, subqueries);
     uint32_t count = expr->arg_count;
-    struct sql_answers *answers;
+    struct sql_known_answers *answers;
     /* At a range: a row needs a value that the gateway has deferred (sql_program.h). */
     if (!expr->subquery) return sql_error_from_status(error, STATUS_TOO_LARGE);
     TRY(find(exec, expr, &answers, error));

@@ -480,8 +480,8 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     if (asked == SQL_ASK_TO_NOTIFY || asked == SQL_ASK_CHANNEL)
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "notifications are not supported");
-    if (asked == SQL_ASK_PID) {
-        out->integer = context->pid;
+    if (asked == SQL_ASK_PID || asked == SQL_ASK_START_TIME) {
+        out->integer = asked == SQL_ASK_PID ? context->pid : context->server->started_us;
         return STATUS_OK;
     }
     if (asked == SQL_ASK_IDENTIFIER) {

@@ -173,6 +173,7 @@ enum status sql_system_open(struct sql_context *context, const struct sql_plan_s
     *cursor = (struct sql_system_cursor){0};
     TRY(system_for(context, &lookup, &cursor->system, error));
     cursor->system->references++;
+    TRY(system_check_repeatable(context, &lookup, error));
     TRY(system_make_rows(cursor->system, scan->table, &rows, error));
     cursor->rows = &rows->page;
     if (scan->index->id == SQL_PRIMARY_INDEX_ID || rows->page.count == 0) return STATUS_OK;

@@ -84,6 +84,10 @@ enum status system_row_count(struct sql_system *system, const struct system_rela
  * PostgreSQL, such reads cause no serialization failure. Those of a read-only transaction are
  * validated if its snapshot moves, so that a dump never mixes two schemas. */
 bool system_reads_loosely(const struct sql_context *context);
+/* For a query of a system table. Above READ COMMITTED, fails with 40001 if the snapshot has moved
+ * since the transaction's first such query, and what `lookup` finds has changed in between. */
+enum status system_check_repeatable(struct sql_context *context, const struct system_lookup *lookup,
+                                    struct sql_error *error) MUST_CHECK;
 /* What the running statement sees of these objects, and perhaps of others. May suspend. */
 enum status system_for(struct sql_context *context, const struct system_lookup *lookup,
                        struct sql_system **out, struct sql_error *error) MUST_CHECK;

@@ -269,7 +269,7 @@ enum status sql_system_show(struct sql_context *context, struct arena *names,
                             struct sql_batch *batch, struct sql_error *error) {
     struct sql_column *columns = NULL;
     for (uint32_t c = 0; c < batch->column_count; c++) {
-        if (!sql_type_is_object(batch->columns[c].type) || is_binary(context, c)) continue;
+        if (!sql_type_has_names(batch->columns[c].type) || is_binary(context, c)) continue;
         if (columns == NULL)
             columns = arena_dup(names, batch->columns, sizeof(*columns) * batch->column_count);
         TRY(show_column(context, names, batch, &columns[c], error));

@@ -4,10 +4,13 @@
  * descriptions mention. A scan, or a statement with many lookups, reads the complete one. */
 #include <stdlib.h>
 
+#include "codec.h"
 #include "mem.h"
 #include "sql_catalog_store.h"
 #include "sql_parts.h"
 #include "sql_system_globals.h"
+#include "txn_history.h"
+#include "txn_locks.h"
 
 /* Beyond these, one pass over the catalog is cheaper than more round trips. */
 enum { LOOKUPS_MAX = 64, NAME_READS_MAX = 256 };
@@ -283,10 +286,10 @@ static int compare_ids(const void *a, const void *b) {
     return (left > right) - (left < right);
 }
 
-static enum status load(struct sql_system *system, const struct system_lookup *lookup,
-                        struct sql_error *error) {
+static enum status load(struct sql_system *system, struct sql_catalog_view *catalog,
+                        const struct system_lookup *lookup, struct sql_error *error) {
     struct sql_context *context = system->context;
-    struct loader loader = {.system = system, .catalog = &context->catalog, .error = error};
+    struct loader loader = {.system = system, .catalog = catalog, .error = error};
     if (!context->txn) { /* for rows of a statement that is committed, and must not be repeated */
         sql_transaction(context);
         context->gave_out = true;
@@ -346,7 +349,7 @@ enum status system_for(struct sql_context *context, const struct system_lookup *
     system->scope = lookups < LOOKUPS_MAX ? lookup->scope : SYSTEM_ALL;
     arena_init_from(&system->arena, &context->memory);
     context->catalog.loose = system_reads_loosely(context);
-    enum status status = load(system, lookup, error);
+    enum status status = load(system, &context->catalog, lookup, error);
     context->catalog.loose = false;
     if (status != STATUS_OK) {
         sql_system_release(system);
@@ -355,6 +358,48 @@ enum status system_for(struct sql_context *context, const struct system_lookup *
     system->older = context->frame.system;
     *out = context->frame.system = system;
     return STATUS_OK;
+}
+
+/* A checksum of the versions of the committed objects that `lookup` finds at a timestamp. */
+static enum status sum_versions(struct sql_context *context, const struct system_lookup *lookup,
+                                hlc_timestamp timestamp, uint64_t *sum, struct sql_error *error) {
+    struct sql_system system = {.context = context, .scope = lookup->scope};
+    struct sql_catalog_view view = {
+        .txn = txn_begin_at(context->server->options.txns, &context->request, timestamp),
+        .cache = context->catalog.cache,
+        .path = context->catalog.path,
+        .database_id = context->catalog.database_id,
+        .loose = true};
+    arena_init_from(&system.arena, &context->memory);
+    enum status status = load(&system, &view, lookup, error);
+    *sum = 0;
+    for (size_t i = 0; status == STATUS_OK && i < system.stored.count; i++) {
+        const struct sql_object *object = system.stored.items[i];
+        const uint64_t identity[] = {object->id, object->version};
+        *sum = checksum64(slice_of(identity, sizeof(identity)), *sum);
+    }
+    arena_deinit(&system.arena);
+    txn_free(view.txn);
+    return status;
+}
+
+enum status system_check_repeatable(struct sql_context *context, const struct system_lookup *lookup,
+                                    struct sql_error *error) {
+    if (!context->txn || txn_isolation_level(context->txn) == TXN_READ_COMMITTED) return STATUS_OK;
+    hlc_timestamp *first = &context->catalog.listed_at, now = txn_read_timestamp(context->txn);
+    uint64_t before, after;
+    if (lookup->scope == SYSTEM_NOTHING || !system_reads_loosely(context)) return STATUS_OK;
+    if (*first == 0) *first = now;
+    if (*first == now) return STATUS_OK;
+    TRY(sum_versions(context, lookup, *first, &before, error));
+    TRY(sum_versions(context, lookup, now, &after, error));
+    if (before == after && lookup->scope == SYSTEM_ALL) *first = now;
+    if (before == after) return STATUS_OK;
+    (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
+                        "could not serialize access due to a concurrent schema change");
+    sql_error_detail(error, "The catalog has changed since this transaction first queried it.");
+    sql_error_hint(error, "The transaction might succeed if retried.");
+    return STATUS_CONFLICT;
 }
 
 enum status system_about(struct sql_context *context, uint32_t oid, struct sql_system **out,

@@ -100,7 +100,7 @@ static enum status evaluate_arguments(struct sql_session *session,
                               .clock = &session->context.clock,
                               .objects = &session->context.objects,
                               .unicode = session->context.catalog.unicode,
-                              .uncorrected = sql_is_uncorrected(session->context.server),
+                              .answers = sql_server_answers(session->context.server),
                               .params_fixed = true};
     struct ast_exprs all = execute->prepared->statement->named->args;
     struct ast_exprs chosen = {ARENA_ARRAY(arena, struct ast_expr *, all.count + 1), all.count};

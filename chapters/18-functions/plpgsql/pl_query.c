@@ -28,9 +28,10 @@ struct pl_plan {
     uint32_t reference_count;
     struct sql_expr *expr; /* one of these two */
     struct sql_prepared *prepared;
-    uint32_t domain;                            /* of the value of `expr` */
-    uint64_t epoch;                             /* the context's, when it was made */
-    bool has_moment, may_overload, uncorrected; /* as of sql_build, for `expr` */
+    uint32_t domain;               /* of the value of `expr` */
+    uint64_t epoch;                /* the context's, when it was made */
+    bool has_moment, may_overload; /* as of sql_build, for `expr` */
+    enum sql_answers answers;      /* likewise */
 };
 
 /* ---- binding variables ----------------------------------------------------------------------- */
@@ -183,9 +184,11 @@ static enum status bind_expression(struct pl_plan *plan, struct sql_build *build
     return STATUS_OK;
 }
 
-static bool is_uncorrected(const struct pl_frame *frame) {
-    return frame->function->program.routine->uncorrected ||
-           (frame->context && sql_is_uncorrected(frame->context->server));
+static enum sql_answers answers_of(const struct pl_frame *frame) {
+    enum sql_answers of_call = frame->function->program.routine->answers;
+    enum sql_answers of_node =
+        frame->context ? sql_server_answers(frame->context->server) : of_call;
+    return of_call > of_node ? of_call : of_node;
 }
 
 static enum status bind_directly(struct pl_plan *plan) {
@@ -193,9 +196,9 @@ static enum status bind_directly(struct pl_plan *plan) {
     struct sql_build build = {.arena = &plan->arena,
                               .clock = frame->eval.clock,
                               .unicode = frame->eval.unicode,
-                              .uncorrected = is_uncorrected(frame)};
+                              .answers = answers_of(frame)};
     TRY(bind_expression(plan, &build));
-    plan->uncorrected = build.uncorrected;
+    plan->answers = build.answers;
     plan->has_moment = build.has_moment;
     plan->may_overload = build.may_overload;
     return STATUS_OK;
@@ -209,7 +212,7 @@ static bool needs_catalog(const struct pl_plan *plan, struct pl_frame *frame) {
 }
 
 static bool fits(const struct pl_plan *plan, const struct pl_frame *frame) {
-    if (plan->expr && plan->uncorrected != is_uncorrected(frame)) return false;
+    if (plan->expr && plan->answers != answers_of(frame)) return false;
     /* PostgreSQL reads a body in SQL anew for each query. PL/pgSQL keeps its literals. */
     if (frame->context && !frame->function->program.routine->plpgsql &&
         (plan->prepared ? plan->prepared->build.has_moment : plan->has_moment) &&

@@ -1,6 +1,7 @@
 /* pl_raise.c - RAISE, ASSERT and GET DIAGNOSTICS, and where an error happened. */
 #include <stdio.h>
 
+#include "log.h"
 #include "mem.h"
 #include "pl_frame.h"
 #include "sql_record.h"
@@ -145,6 +146,16 @@ static enum status require_handler(struct pl_frame *frame, const char *what) {
                          what);
 }
 
+/* The log replaces control characters, so the text cannot begin another line. */
+static void log_message(const struct sql_context *context, const struct sql_error *message) {
+    struct log *log = env_log(context->server->options.env);
+    if (message->detail[0] == '\0' && message->hint[0] == '\0')
+        log_info(log, "sql", "RAISE LOG pid=%u message=%s", context->pid, message->message);
+    else
+        log_info(log, "sql", "RAISE LOG pid=%u message=%s detail=%s hint=%s", context->pid,
+                 message->message, message->detail, message->hint);
+}
+
 /* Whatever its SQLSTATE, a raised error is INVALID: it is the program's, and nobody retries it. */
 enum status pl_raise(struct pl_frame *frame, const struct pl_statement *raise) {
     const char *options[OPTION_COUNT] = {0}, *level = raise->level;
@@ -157,7 +168,9 @@ enum status pl_raise(struct pl_frame *frame, const struct pl_statement *raise) {
     TRY(read_options(frame, raise, options));
     TRY(describe(frame, options, fails ? "P0001" : warns ? "01000" : "00000"));
     if (fails) return STATUS_INVALID;
-    if (frame->context && strcmp(level, "debug") != 0 && strcmp(level, "log") != 0)
+    if (frame->context && strcmp(level, "log") == 0)
+        log_message(frame->context, frame->error);
+    else if (frame->context && strcmp(level, "debug") != 0)
         sql_notice_send(frame->context,
                         warns                        ? SQL_WARNING
                         : strcmp(level, "info") == 0 ? SQL_INFO

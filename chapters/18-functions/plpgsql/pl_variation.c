@@ -89,7 +89,7 @@ static bool query_varies(struct pl_frame *frame, const struct pl_query *query,
     struct sql_build other = plain;
     struct sql_expr *plain_expr, *other_expr;
     other.clock = model->clock;
-    other.uncorrected = model->uncorrected;
+    other.answers = model->answers;
     arena_reset(&frame->scratch);
     if (!query->expr || pl_bind_expression(frame, query, &plain, &plain_expr) != STATUS_OK ||
         pl_bind_expression(frame, query, &other, &other_expr) != STATUS_OK)

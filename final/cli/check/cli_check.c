@@ -30,7 +30,7 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
                              "index. To rebuild it, drop it, write pg_catalog. before that call in "
                              "the function's body,\n"
                              "and create the index again."),
-    [CHECK_INDEX_OUTDATED] = ("An index may have answers that feature level 8 has corrected. Until "
+    [CHECK_INDEX_OUTDATED] = ("An index may have answers that a feature level has corrected. Until "
                               "you REINDEX it, queries\n"
                               "skip it, and a unique index compares the old answers."),
     [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};

@@ -140,7 +140,7 @@ static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *inde
                      check_printable(slice_of_string(index->overload), &walk->arena));
     if (index->outdated)
         check_report(walk->check, CHECK_INDEX_OUTDATED,
-                     "%s: queries skip it, because it was built below feature level 8",
+                     "%s: queries skip it, because it was built at a lower feature level",
                      describe(index, &walk->arena));
     struct buckets *buckets = MEM_NEW(struct buckets);
     enum status status = run_passes(walk, index, buckets, &error);

@@ -65,6 +65,16 @@ def answers_that_would_differ_from_postgresql_are_refused():
         equal([("b;", "", "")], sql.query("""SELECT substring('a;b;' FROM '^([^;]+;?)*$'),
             substring('a;;' FROM '^(?:([^;]*);)*$'), substring('aa' FROM '(a*)+')""").rows)
 
+        fails("0A000", lambda: sql.query("SELECT regexp_match('ab', '(?:(a)?b?)*')"), "repeated group")
+
+        for ctype in "tr_TR.UTF-8", "az_AZ", "TR":
+            fails("0A000", lambda: sql.query(f"CREATE DATABASE d TEMPLATE template0 LC_CTYPE '{ctype}'"), "case rules")
+        sql.run("CREATE DATABASE d TEMPLATE template0 LC_CTYPE 'de_DE.UTF-8'")
+        for action, feature in [("ENABLE ROW LEVEL SECURITY", "row-level security"), ("NO INHERIT u", "inheritance"),
+                                ("ADD n int, NO FORCE ROW LEVEL SECURITY", "row-level security"),
+                                ("ENABLE ALWAYS RULE r", "rules"), ("DETACH PARTITION p", "partitioning")]:
+            fails("0A000", lambda: sql.query(f"ALTER TABLE t {action}"), feature)
+
         sql.run("CREATE DOMAIN code AS varchar(3)")
         for cast, value in ("code", "abcdef"), ("code[]", "{abcdef}"):
             fails("22001", lambda: sql.query(f"SELECT $1::{cast}", value))

@@ -264,3 +264,10 @@ def enum_variables_cost_no_request_after_an_unrelated_schema_change():
             CREATE TEMP TABLE scratch (n int); FOR i IN 1..1000 LOOP held := held; END LOOP; END $$""")
         requests = metric(cluster[1], "cairn_kv_local_calls_total") - before
         assert requests < 500, requests
+
+
+@test
+def raise_log_writes_one_line_to_the_log_of_the_node():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run(r"DO $$ BEGIN RAISE LOG 'order % deleted%', 7, E'\nerror %s' USING DETAIL = 'by hand'; END $$")
+        until("the line in the log", lambda: "message=order 7 deleted error %s detail=by hand" in cluster[1].log_tail())

@@ -1,4 +1,5 @@
 """Plays snapshots.txt, with each session on another node."""
+from cairntest import pgwire
 from cairntest.check import equal, test
 from cairntest.processes import Cluster
 from helpers.lock_scenarios import SCHEMA, Sessions, read_scenarios
@@ -38,3 +39,30 @@ def a_statement_reads_one_snapshot():
                     assert not sessions.running, failure
                     failures.append(str(failure))
     equal("", "\n".join(failures))
+
+
+@test
+def a_query_of_the_catalog_is_repeatable_or_fails():
+    count = "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql, cluster[1].connect() as other:
+        other.run("CREATE TABLE kept (id int PRIMARY KEY, n int); INSERT INTO kept VALUES (1, 0)")
+        for level in "repeatable read", "serializable":
+            for change, move in [("CREATE TABLE newer ()", "TABLE newer"),
+                                 ("CREATE TABLE newer (); UPDATE kept SET n = n + 1", "TABLE kept FOR UPDATE")]:
+                sql.run(f"BEGIN ISOLATION LEVEL {level}")
+                equal("1", sql.query(count).value)
+                other.run(change)
+                try:
+                    sql.run(move)
+                    equal("1", sql.query(count).value, f"{level}: {move}")
+                except pgwire.PgError as error:
+                    equal("40001", error.sqlstate)
+                sql.run("ROLLBACK; DROP TABLE newer")
+
+        # Changes that the query does not see, and the transaction's own, cause no failure.
+        columns = "SELECT count(*) FROM pg_attribute WHERE attrelid = 'kept'::regclass AND attnum > 0"
+        sql.run(f"BEGIN; {columns}")
+        other.run("CREATE TABLE newer ()")
+        sql.run("TABLE newer; ALTER TABLE kept ADD more int")
+        equal("3", sql.query(columns).value)
+        sql.run("COMMIT")

@@ -45,3 +45,12 @@ CREATE SCHEMA public;
 SELECT relname FROM pg_class WHERE relname IN ('t', 't_id_seq', 'v', 'child');
 INSERT INTO "Other".child VALUES (7);
 CREATE TABLE t (id int);
+-- An array of OIDs shows names, however it becomes a text.
+CREATE TABLE "Listed one" (id int PRIMARY KEY, kinds regtype[]);
+INSERT INTO "Listed one" VALUES (1, '{int4,NULL,varchar}') RETURNING kinds;
+SELECT array_agg(oid::regclass) FROM pg_class WHERE relname = 'Listed one';
+SELECT kinds, kinds::text, kinds::varchar(9), concat(kinds), format('%s', kinds), ROW(kinds)::text FROM "Listed one";
+SELECT id FROM "Listed one" WHERE kinds::text LIKE '{integer,%';
+COPY "Listed one" TO STDOUT;
+DO $$ DECLARE shown text := ARRAY['bool'::regtype]; BEGIN RAISE NOTICE '% %', shown, ARRAY['date'::regtype]; END $$;
+SELECT pg_postmaster_start_time() <= now(), pg_postmaster_start_time() > '2020-01-01';

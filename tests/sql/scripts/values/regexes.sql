@@ -31,3 +31,10 @@ SELECT regexp_match('x(?C1).[É', '(?C1).[é', 'qi') IS NULL, regexp_match(repea
 SELECT substring('baaabab' FROM 'b*|(||ba)((a*?a){2}(a|ba?){1,3}?|[ab]|((a|[ab]+b){1,3}|.b*|a)[^a]{2}b{2,}?){0,2}?(b((?:c)+|c)+.|(?:(.{0,2}?)a{2}|(?:|a?){1,3}){0,2}[ab]*|([^a]){0,2})');
 -- Non-digits, whatever their case.
 SELECT regexp_replace('a1É٣日 K', '\D', 'x', 'gi'), regexp_replace('a1É٣日 K', '[^\D]', 'x', 'gi'), regexp_replace('a1É٣日2', '[\D1]', 'x', 'g'), regexp_replace('a1É٣日2', '[^\s\D]', 'x', 'g'), regexp_replace('a1É٣ 日2', '[\W\D]', 'x', 'g'), repeat('é', 250) ~* repeat('\D', 250);
+-- A group that the last repetition skips is NULL.
+SELECT text, pattern, regexp_match(text, pattern) FROM (VALUES
+    ('10kg 5', '(?:(\d+)(kg)? ?)+'), ('ab', '((a)|b)*'), ('ba', '((a)|b)*'), ('abb', '(?:(a)|b){3}'), ('ab', '(?:(a)b?)*'),
+    ('bc', '(?:b(a?)|c)+'), ('bc', '(?:(a?)c|b)+'), ('ab,b,', '(?:(?:(a)|b)+,)+'), ('a', '(?:(a)|b|)*'), ('abxx', '(?:(a)|b)+(x)\2'),
+    ('a=1;b;', '^(?:(\w)(?:=(\d))?;)*$'), ('xab', '(?<=x+)(?:(a)|(b))+?$'), ('ab', '(?x) (?: (a) | b ) +')) v(text, pattern);
+SELECT regexp_replace('10kg 5', '(?:(\d+)(kg)? ?)+', '\1[\2]'), substring('ab' FROM '(?:(a)|b)+') IS NULL,
+    regexp_instr('ab', '(?:(a)|b)+', 1, 1, 0, '', 1), regexp_substr('ab', '(?:(a)|(b))+', 1, 1, '', 2);
