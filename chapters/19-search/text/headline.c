@@ -200,6 +200,7 @@ static size_t read_document(struct headline *h, struct analyzer *analyzer, struc
 static void find_covers(struct headline *h, struct analyzer *analyzer, struct sql_tsquery query) {
     struct occurrence *occurrences = NULL;
     size_t count = read_document(h, analyzer, query, &occurrences), limit = 0, last;
+    if (h->arena->over_budget) return;
     struct matcher *matcher = matcher_new(h->arena, query, occurrences, count);
     int64_t tokens_per_fragment = h->options.max_words > 10 ? 10 * h->options.max_words : 100;
     int64_t fragments = h->options.max_fragments > 0 ? h->options.max_fragments : 1;

@@ -184,6 +184,7 @@ static struct occurrences find_occurrences(const struct ranking *ranking) {
     struct occurrences all = {0};
     for (uint32_t i = 0; i < ranking->query.count; i++)
         if (ranking->query.nodes[i].kind == SQL_TSQUERY_LEXEME) add_occurrences(ranking, i, &all);
+    if (ranking->arena->over_budget) return (struct occurrences){0};
     pace_sort(arena_pace(ranking->arena), all.items, all.count, sizeof *all.items,
               compare_occurrences);
     uint32_t word = 0;
