@@ -75,7 +75,7 @@ class Campaign:
 
     def play(self, judge, schedule, command):
         verdict = judge.judge(schedule, USUAL)
-        is_fault = verdict.finding and (verdict.finding.is_certain or judge.recurs(schedule, verdict))
+        is_fault = verdict.finding and (verdict.finding.is_certain or judge.recurs(verdict))
         with self.mutex:
             self.counts.update({"seeds", *verdict.reasons})
             self.counts["with a wait"] += any(call.blockers for call in verdict.history.calls)
@@ -83,11 +83,10 @@ class Campaign:
             self.faults.update([verdict.kind] if is_fault else [])
             is_new = self.faults[verdict.kind] == 1
         if is_fault and is_new and not self.options.whole:
-            schedule, verdict = judge.shrink(schedule, verdict)
-        if is_fault or self.options.verbose:
-            print_whole(f"{command}: {verdict.describe(schedule)}\n")
-        elif verdict.finding:
-            print_whole(f"{command} did not recur: {verdict.kind}; {verdict.finding.detail}\n")
+            verdict = judge.shrink(verdict)
+        if verdict.finding or self.options.verbose:
+            remark = " (did not recur)" if verdict.finding and not is_fault else ""
+            print_whole(f"{command}{remark}: {verdict.describe()}\n")
 
 
 def main():

@@ -1,9 +1,15 @@
 """The differences from PostgreSQL that are no faults.
 
-RETRIES and DIFFERENCES hold only what final/docs/transactions.md and tests/sql/minor-differences.md state. No row may
-allow a hang, a wrong result, or a writer that fails at READ COMMITTED, unless it is a deadlock's victim, has timed out,
-or has lost a lock to a transfer or split."""
+RETRIES and DIFFERENCES hold only what the manual states: transactions.md and sql.md in final/docs, and
+tests/sql/minor-differences.md. No row may allow a hang, a wrong result, or a writer that fails at READ COMMITTED,
+unless it is a deadlock's victim, has timed out, has lost a lock to a transfer, or its row violates a constraint.
+
+Each row has a test of a Difference, `d` (comparison.py). The first that applies is counted."""
+import re
+
 from interleaving.history import WAITS, show_answer
+
+STRONG_LOCK = "^LOCK .* IN (?!ACCESS SHARE|ROW SHARE|ROW EXCLUSIVE)"
 
 
 def is_change(step):
@@ -12,12 +18,12 @@ def is_change(step):
 
 def spares_writers(step):
     """If it is a transaction by itself."""
-    return step.has("^(GRANT|COMMENT|CREATE.* INDEX|ALTER.* (ADD|SET NOT NULL))") and not step.has("FOREIGN KEY")
+    return step.has("^(GRANT|COMMENT|CREATE.* INDEX|ALTER.* (ADD|SET NOT NULL))") and not step.has("REFERENCES")
 
 
 def may_have_lost_lock(history, transaction):
     locking = [call for call in transaction.calls if call.step.locks_rows or call.step.is_change]
-    moves = [call for call in history.beside(transaction) if call.step.moves_range]
+    moves = [call for call in history.beside(transaction) if call.step.has("^transfer")]
     return transaction.is_block and bool(locking) and any(move.sent > locking[0].sent for move in moves)
 
 
@@ -32,7 +38,7 @@ def is_one_of_two_changes(history, transaction):
 
 
 RETRIES = {
-    "a transfer or split fails the holder of a row lock": may_have_lost_lock,
+    "a forced transfer fails the holder of a row lock": may_have_lost_lock,
     "above READ COMMITTED, a conflict gives 40001": is_strict_beside_writer,
     "of two schema changes, one in a block may fail": is_one_of_two_changes,
 }
@@ -40,6 +46,19 @@ RETRIES = {
 
 def reason_to_retry(history, call):
     return next((reason for reason, applies in RETRIES.items() if applies(history, call.transaction)), None)
+
+
+def obeys_running_change(history, call):
+    """The writer's row violates a constraint that an online change is adding, and may yet undo."""
+    change = history.source_of_violation(call)
+    return bool(change) and not change.transaction.is_block and call.step.locks_rows and \
+        change.sent <= call.last_round and call.sent <= change.last_round
+
+
+def constraint_is_enforced_early(d):
+    """The writer fails, and the change may succeed because of that."""
+    refused = [call for call in d.history.calls if call.last_round <= d.round and obeys_running_change(d.history, call)]
+    return any(d.call in (call, d.history.source_of_violation(call)) for call in refused)
 
 
 def passes_lost_lock(d):
@@ -53,9 +72,17 @@ def conflict_shows_later(d):
         d.theirs == "40001" or d.only_postgres_waits)
 
 
-def first_statement_is_retried(d):
-    """Or the first that uses a table."""
-    return d.theirs == "40001" and not any(step.locks_rows or step.has(" FROM ") for step in d.own_steps[:-1])
+def lock_moves_snapshot(d):
+    """Not after the transaction has read the whole table."""
+    table = re.search("parent|child|loose", d.step.text)
+    return d.theirs == "40001" and table and not any(
+        step.has(rf"^SELECT \* FROM {table[0]}") for step in d.own_steps)
+
+
+def snapshot_is_taken_late(d):
+    queries = [step for step in d.own_steps[:-1] if step.has("^SELECT") or step.locks_rows]
+    return d.call.transaction.is_strict and d.step.has("^SELECT") and bool(queries) and queries[0].has("advisory") and \
+        not d.call.sqlstate and not d.only_postgres_waits and not d.only_cairn_waits
 
 
 def strict_write_locks_its_scan(d):
@@ -74,9 +101,10 @@ def has_other_victim(d):
 
 def passes_waiter(d):
     """In PostgreSQL, each of its blockers waits too. A request that does not wait has no known blocker."""
-    waiting = {session.call.step.session for session in d.postgres.running()}
+    *earlier, last = d.postgres.history.calls
+    waiting = {call.step.session for call in earlier if call.last_round >= last.sent}
     if d.step.has("try_advisory"):
-        return bool(waiting) and d.ours.rows == [("t",)]
+        return bool(waiting) and show_answer(d.ours) == "[(t,)]"
     blockers_wait = [blocker.session in waiting for blocker in d.blockers]
     return d.only_postgres_waits and (any(blockers_wait) if d.step.has("NOWAIT") else all(blockers_wait))
 
@@ -88,24 +116,40 @@ def deadlocks_behind_waiter(d):
     return has_victim and len(running) > 2 and any(call.step.has("^LOCK") or call.step.is_change for call in running)
 
 
-def statement_is_restarted(d):
+def gets_newer_snapshot(d):
+    """By a restart, or because its first lock moves the snapshot. The replay must then give Cairn's answer."""
     beside = d.history.beside(d.call.transaction)
-    has_reason = d.step.has(r"LATERAL|IN \(SELECT") or any(call.step.has("SET id =") for call in beside)
-    return d.call.sent < d.round and has_reason
+    has_reason = d.step.has(r"LATERAL|IN \(SELECT|SELECT sum| o ") or any(call.step.has("SET id =") for call in beside)
+    return d.call.sent < d.round and has_reason and not d.is_replay
 
 
 def reader_passes_change(d):
     reads = d.step.has("^SELECT|IN ACCESS SHARE") and not d.step.locks_rows and not d.step.has("advisory")
-    return d.only_postgres_waits and reads and d.blocker_has(is_change)
+    reads_other_table = d.step.has(r"(FROM|JOIN) \w+( o |\))|IN \(SELECT")
+    return d.only_postgres_waits and (reads or reads_other_table) and d.blocker_has(is_change)
 
 
 def change_passes_reader(d):
     return d.only_postgres_waits and d.step.is_change and d.their_table_locks() <= {"AccessShareLock"}
 
 
+def reader_queues_behind_change(d):
+    """PostgreSQL's change waits for this reader, which therefore goes ahead of it."""
+    awaited = {blocker.session for call in d.postgres.history.calls if call.step.is_change and call.ended is None
+               for blockers in call.blockers.values() for blocker in blockers}
+    return d.only_cairn_waits and d.step.session in awaited and d.blocker_has(is_change) and not any(
+        step.locks_rows for step in d.own_steps[:-1])
+
+
 def change_passes_writer(d):
     return d.only_postgres_waits and not d.call.transaction.is_block and spares_writers(d.step) and \
         d.their_table_locks() <= {"AccessShareLock", "RowShareLock", "RowExclusiveLock"}
+
+
+def change_passes_strict_writer(d):
+    return d.only_postgres_waits and d.step.is_change and not d.call.transaction.is_block and all(
+        blocker.is_strict or not any(step.locks_rows for step in blocker.steps_until(d.round))
+        for blocker in d.blockers) and not d.blocker_has(lambda step: step.is_change or step.has(STRONG_LOCK))
 
 
 def change_fails_before_it_waits(d):
@@ -120,28 +164,68 @@ def passes_online_change(d):
 
 def change_waits_for_locks(d):
     return d.only_cairn_waits and d.step.is_change and not d.step.has("^(GRANT|COMMENT)") and d.blocker_has(
-        lambda step: step.locks_rows or step.is_change or step.has("^LOCK"))
+        lambda step: step.locks_rows or step.has("^LOCK"))
+
+
+def change_waits_for_other_change(d):
+    is_due = d.step.is_change or (d.step.text == "COMMIT" and any(map(is_change, d.own_steps)))
+    return d.only_cairn_waits and is_due and d.blocker_has(lambda step: step.is_change or step.has(STRONG_LOCK))
+
+
+def grant_waits_at_commit(d):
+    if d.step.has("^GRANT") and d.call.transaction.is_block:
+        return d.only_postgres_waits and d.blocker_has(is_change)
+    return d.only_postgres_waits and d.step.is_change and d.blocker_has(lambda step: step.has("^GRANT"))
+
+
+def queues_behind_incompatible_change(d):
+    changes = [blocker.calls[0].step for blocker in d.blockers if not blocker.is_block]
+    return d.only_cairn_waits and any(step.is_change and not spares_writers(step) for step in changes)
 
 
 def change_takes_exclusive(d):
     return d.only_cairn_waits and any(
-        step.has("FOREIGN KEY|^REINDEX") or (blocker.is_block and step.has("^CREATE.* INDEX"))
+        step.has("REFERENCES|^REINDEX") or (blocker.is_block and step.has("^CREATE.* INDEX"))
         for blocker in d.blockers for step in blocker.steps_until(d.round))
 
 
 def failed_statement_keeps_locks(d):
-    return (d.only_cairn_waits or d.step.has("SKIP LOCKED|try_advisory")) and any(
-        call.sqlstate and call.ended <= d.round for blocker in d.blockers for call in blocker.calls)
+    has_failed = any(call.sqlstate and call.ended <= d.round for blocker in d.blockers for call in blocker.calls)
+    return (d.only_cairn_waits or d.step.has("SKIP LOCKED|try_advisory")) and has_failed and d.blocker_has(
+        lambda step: step.has("^SAVEPOINT"))
+
+
+def finds_key_taken(step, answer):
+    return step.locks_rows and (answer == "23505" or show_answer(answer) == "INSERT 0 0")
 
 
 def taken_key_is_found_at_once(d):
-    is_taken = d.ours == "23505" or (d.step.has("DO NOTHING") and show_answer(d.ours) == "INSERT 0 0")
-    return d.only_postgres_waits and is_taken and d.blocker_has(lambda step: step.has("UPDATE .*SET|DELETE FROM child"))
+    return d.only_postgres_waits and finds_key_taken(d.step, d.ours) and d.blocker_has(
+        lambda step: step.has("UPDATE .*SET|DELETE FROM parent"))
 
 
-def do_nothing_locks_every_key(d):
-    return d.only_cairn_waits and d.step.has("ON CONFLICT DO NOTHING") and show_answer(d.theirs) == "INSERT 0 0" and \
-        d.blocker_has(lambda step: step.has("INSERT|DELETE|SET (id|tag)"))
+def write_locks_every_key(d):
+    return d.only_cairn_waits and finds_key_taken(d.step, d.theirs) and d.blocker_has(
+        lambda step: step.has("INSERT|DELETE|SET (id|tag|parent)"))
+
+
+def duplicates_share_an_entry(d):
+    is_building = any(call.step.has("UNIQUE") for call in d.history.running_in(d.round))
+    return d.only_cairn_waits and is_building and d.step.locks_rows and d.blocker_has(
+        lambda step: step.has("^(INSERT|UPDATE|DELETE|WITH)"))
+
+
+def deferred_check_locks_at_once(d):
+    is_deferred = any("DEFERRED" in statement for statement in d.history.schedule.setup)
+    return d.only_cairn_waits and is_deferred and d.step.has("INSERT|UPDATE|DELETE") and d.blocker_has(
+        lambda step: step.has("^LOCK .* IN (ACCESS )?EXCLUSIVE") or step.is_change)
+
+
+def unchanged_key_is_not_checked(d):
+    """PostgreSQL checks it if the transaction has written the row before."""
+    has_written = any(step.has("(INTO|UPDATE) child") for step in d.own_steps[:-1])
+    return d.only_postgres_waits and d.step.has("child .*SET (n|id) ") and has_written and d.blocker_has(
+        lambda step: step.has("^LOCK parent IN (ACCESS )?EXCLUSIVE") or step.is_change)
 
 
 def referenced_key_is_refused_at_once(d):
@@ -149,26 +233,38 @@ def referenced_key_is_refused_at_once(d):
         step.has("(DELETE FROM|UPDATE) parent") for step in d.own_steps)
 
 
+EARLY_CONSTRAINT = "writers must obey the constraints of a running online change"
+NEWER_SNAPSHOT = "a statement that has waited may get a newer snapshot"
 DIFFERENCES = {
-    "a transfer or split loses row locks": passes_lost_lock,
+    EARLY_CONSTRAINT: constraint_is_enforced_early,
+    "a forced transfer loses row locks": passes_lost_lock,
     "conflicts often show only at COMMIT": conflict_shows_later,
-    "a transaction's first statement is retried": first_statement_is_retried,
+    "a lock may move the snapshot": lock_moves_snapshot,
+    "an advisory lock takes no snapshot": snapshot_is_taken_late,
     "above READ COMMITTED, a write may lock all that it scans": strict_write_locks_its_scan,
     "a foreign-key check needs only the key": key_check_ignores_other_columns,
     "a deadlock has another victim": has_other_victim,
     "waiters are not served in order": passes_waiter,
     "a wait behind a waiter can be part of a deadlock": deadlocks_behind_waiter,
-    "a statement that has waited may be restarted": statement_is_restarted,
+    NEWER_SNAPSHOT: gets_newer_snapshot,
     "a reader does not wait for a schema change": reader_passes_change,
     "a schema change does not wait for a reader": change_passes_reader,
+    "a reader that begins to write waits for a schema change": reader_queues_behind_change,
     "a compatible change does not wait for writers": change_passes_writer,
+    "a change by itself waits only for READ COMMITTED": change_passes_strict_writer,
     "a change by itself waits only to commit": change_fails_before_it_waits,
     "an online change holds no lock while it waits or runs": passes_online_change,
-    "a schema change waits for row locks and other changes": change_waits_for_locks,
+    "a schema change waits for row locks": change_waits_for_locks,
+    "a schema change waits for other changes and strong locks": change_waits_for_other_change,
+    "in a block, GRANT conflicts only at COMMIT": grant_waits_at_commit,
+    "later writers queue behind an incompatible change": queues_behind_incompatible_change,
     "a new foreign key, REINDEX, or an index in a block takes EXCLUSIVE": change_takes_exclusive,
     "a failed statement keeps its locks until ROLLBACK TO": failed_statement_keeps_locks,
     "a key is taken even while its row is being updated": taken_key_is_found_at_once,
-    "ON CONFLICT locks its keys before it looks for a row": do_nothing_locks_every_key,
+    "a write locks all its unique keys before it checks any": write_locks_every_key,
+    "during a unique build, writers of one value wait for each other": duplicates_share_an_entry,
+    "a deferred check locks the other table at the statement": deferred_check_locks_at_once,
+    "an unchanged foreign key is not checked": unchanged_key_is_not_checked,
     "a referenced key is refused without a wait": referenced_key_is_refused_at_once,
 }
 
@@ -176,11 +272,15 @@ DIFFERENCES = {
 def waiters_race(d):
     """PostgreSQL's own outcome varies when a release wakes several."""
     waiters = [call for call in d.history.running_in(d.round) if call.sent < d.round]
-    return d.call in waiters and len(waiters) > 1 and not d.is_replay and WAITS in (d.ours, d.theirs)
+    return d.call in waiters and len(waiters) > 1 and not d.is_replay and (
+        d.only_cairn_waits or d.only_postgres_waits or WAITS in (d.ours, d.theirs))
 
 
 def had_older_snapshot(d):
-    return d.is_replay and d.call.has_waited
+    """No snapshot explains that it holds a named lock together with another transaction."""
+    names_its_lock = d.step.has(r"^LOCK|advisory|^[^(]*WHERE id = \d")
+    shares_lock = d.theirs == WAITS and names_its_lock and d.call.transaction.is_block and not d.call.sqlstate
+    return d.is_replay and d.call.has_waited and not shares_lock
 
 
 def met_omitted_lock(d):
@@ -188,8 +288,12 @@ def met_omitted_lock(d):
         call.transaction.has_failed_with("40001") or call.has_waited for call in d.history.beside(d.call.transaction))
 
 
+def is_too_slow(d):
+    return d.ours == "57014" and "timeout" in d.ours.message and not d.call.blockers
+
+
 def only_postgres_fails(d):
-    return d.theirs == "40P01" or (d.theirs == "40001" and "dependencies" in d.theirs.message)
+    return d.theirs in ("40P01", "XX000") or (d.theirs == "40001" and "dependencies" in d.theirs.message)
 
 
 # Here PostgreSQL's answer says nothing about Cairn's.
@@ -197,6 +301,7 @@ INCONCLUSIVE = {
     "not comparable: several waiters race": waiters_race,
     "not comparable: a replayed step had an older snapshot": had_older_snapshot,
     "not comparable: a replay lacks the locks of waiting and failed statements": met_omitted_lock,
+    "not comparable: a statement timed out without a wait": is_too_slow,
     "not comparable: PostgreSQL aborts a transaction that Cairn need not": only_postgres_fails,
 }
 

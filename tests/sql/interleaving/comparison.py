@@ -3,13 +3,12 @@
 After an allowed difference the two servers are in different states. So PostgreSQL then plays the steps once more, in
 the order in which Cairn ended them. In that order nothing may wait: if a step does, two transactions have held
 conflicting locks. Schema changes are left out of it, because they change no row; invariants.py checks their effects."""
-import re
 from typing import NamedTuple
 
 from answers import Answer, ask
 from interleaving.history import WAITS, Call, History
 from interleaving.player import Player
-from interleaving.schedules import NEW_NAME, Step
+from interleaving.schedules import Step
 
 INTERRUPTIONS = ("40P01", "55P03", "57014")
 BLOCKED = (WAITS, *INTERRUPTIONS)
@@ -40,7 +39,9 @@ class Difference(NamedTuple):
 
     @property
     def only_postgres_waits(self):
-        return self.theirs in BLOCKED and self.ours not in BLOCKED
+        """NOWAIT applies to rows only, so Cairn may pass the table lock and then refuse a row."""
+        refuses_row = self.ours == "55P03" and self.theirs == WAITS and self.step.has("FOR .* NOWAIT")
+        return refuses_row or (self.theirs in BLOCKED and self.ours not in BLOCKED)
 
     @property
     def blockers(self):
@@ -61,7 +62,7 @@ class Difference(NamedTuple):
         """The modes in which PostgreSQL's other sessions hold the tables that the step names."""
         own = self.postgres.sessions[self.step.session].connection.pid
         locks = ask(self.postgres.observer, "SELECT relname, mode FROM pg_locks JOIN pg_class c ON c.oid = relation "
-                    f"WHERE granted AND relkind = 'r' AND mode <> 'SIReadLock' AND pid <> {own}").rows
+                    f"WHERE locktype = 'relation' AND granted AND mode <> 'SIReadLock' AND pid <> {own}").rows
         return {mode for table, mode in locks if self.step.has(table) or self.step.has("CASCADE")}
 
 
@@ -73,7 +74,7 @@ def comparable(state, columns=None):
 
 
 def differing_tables(postgres, history, columns=None):
-    postgres.read_contents(history.contents)
+    postgres.read_contents()
     return [table for table, rows in history.contents.items()
             if comparable(rows, columns) != comparable(postgres.history.contents[table], columns)]
 
@@ -91,7 +92,7 @@ def follow(postgres, history):
     return None
 
 
-def step_in_replay(call):
+def step_in_replay(history, call):
     """What stands for the call, or None. Timeouts, deadlocks and new constraints fail it in the same way again."""
     step = call.step
     if call.transaction.has_failed_with("40001"):  # as if it had never run, but the session keeps its own locks
@@ -99,8 +100,7 @@ def step_in_replay(call):
     if step.has("^SET"):
         return None
     is_left_out = step.is_change and not step.has("^TRUNCATE")
-    is_new_violation = call.sqlstate.startswith("23") and re.search(NEW_NAME, call.answer.message)
-    if call.sqlstate in INTERRUPTIONS or is_new_violation or (is_left_out and call.sqlstate):
+    if call.sqlstate in INTERRUPTIONS or history.source_of_violation(call) or (is_left_out and call.sqlstate):
         rollback = "ROLLBACK; " if step.text == "COMMIT" else ""
         return Step(step.session, f"{rollback}DO $$BEGIN RAISE SQLSTATE '{call.sqlstate}'; END$$")
     return Step(step.session, "SELECT") if is_left_out else step
@@ -114,7 +114,7 @@ def in_order_of_ending(history):
 def replay(postgres, history):
     """The first Difference if PostgreSQL gets each step when Cairn had ended it."""
     for call in in_order_of_ending(history):
-        if step := step_in_replay(call):
+        if step := step_in_replay(history, call):
             postgres.send(step)
             theirs = postgres.history.calls[-1]
             state = theirs.state(theirs.sent)

@@ -1,10 +1,11 @@
 """The record of a play. In round i the i-th call is sent, and the round lasts until every call has ended or waits."""
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 
 from answers import Answer, Failure, describe
-from interleaving.schedules import Step
+from interleaving.schedules import NEW_NAME, Schedule, Step
 
 WAITS = "waits"
 NAMES = "ABCD"
@@ -64,6 +65,7 @@ class Call:
 
 @dataclass
 class History:
+    schedule: Schedule
     calls: list[Call] = field(default_factory=list)
     endings: list[Call] = field(default_factory=list)  # in the order in which the answers arrived
     contents: dict[str, Answer | Failure] = field(default_factory=dict)  # by table, at the end
@@ -71,6 +73,12 @@ class History:
 
     def running_in(self, number):
         return [call for call in self.calls if call.sent <= number <= call.last_round]
+
+    def source_of_violation(self, call):
+        """The other call that adds the constraint by which this one has failed, if any."""
+        name = call.sqlstate.startswith("23") and re.search(NEW_NAME, call.answer.message)
+        sources = [other for other in self.calls if name and other.step.has(rf"\b{name[0]}\b") and other is not call]
+        return sources[0] if sources else None
 
     def beside(self, transaction):
         """The calls of the transactions that overlap this one, and the actions during it."""

@@ -30,6 +30,13 @@ class Finding(NamedTuple):
     is_certain: bool = True  # else a delay on a loaded machine could explain it, and it must recur
 
 
+def violates_absent_constraint(history, call):
+    change = history.source_of_violation(call)
+    if not change or change.transaction is call.transaction or change.transaction.has_committed:
+        return False
+    return not allowed.obeys_running_change(history, call)
+
+
 def failures(history):
     for call in history.calls:
         where = f"step {call.sent}: {show_answer(call.answer)}"
@@ -37,6 +44,8 @@ def failures(history):
             yield Finding(f"a statement fails with {call.sqlstate}", where)
         elif call.sqlstate == "40001" and not allowed.reason_to_retry(history, call):
             yield Finding("a transaction fails with 40001", where)
+        elif violates_absent_constraint(history, call):
+            yield Finding("a writer fails by a constraint that does not exist", where)
 
 
 def stalls(history):
@@ -44,7 +53,7 @@ def stalls(history):
     for call in history.calls:
         blockers = call.blockers.get(call.sent, ()) if call.has_waited and call.step.locks_rows else ()
         for change in [blocker.calls[0].step for blocker in blockers if not blocker.is_block]:
-            if allowed.spares_writers(change) and not change.has("seven.*pg_sleep") and not call.step.has("advisory"):
+            if allowed.spares_writers(change) and not change.has("(seven|UNIQUE).*pg_sleep"):
                 yield Finding("a writer waits for a change that spares writers", f"step {call.sent}", False)
 
 
@@ -70,10 +79,10 @@ def index_faults(connection, table, column):
         connection.run(f"ALTER TABLE {table} DROP CONSTRAINT IF EXISTS {index[1]}; DROP INDEX IF EXISTS {index[1]}")
 
 
-def state_faults(player, tables):
+def state_faults(player):
     history = player.history
     has_changes = any(call.step.is_change for call in history.calls)
-    for table in tables:
+    for table in history.schedule.tables:
         names = set()
         if has_changes:
             names = {name for name, in player.observer.query(NAMES_IN_CATALOG.format(table)).rows}
@@ -88,7 +97,7 @@ def state_faults(player, tables):
             yield from index_faults(player.observer, table, "n")
 
 
-def first_violation(player, tables):
+def first_violation(player):
     """Of the play that has just ended."""
     history = player.history
-    return next(iter([*state_faults(player, tables), *failures(history), *stalls(history)]), None)
+    return next(iter([*state_faults(player), *failures(history), *stalls(history)]), None)

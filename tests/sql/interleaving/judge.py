@@ -28,9 +28,10 @@ class Verdict(NamedTuple):
     def kind(self):
         return self.finding and self.finding.kind
 
-    def describe(self, schedule):
+    def describe(self):
         lines = [self.finding.kind, f"  {self.finding.detail}"] if self.finding else ["no fault"]
-        lines += [f"  {reason}" for reason in self.reasons] + [f"    {statement};" for statement in schedule.setup]
+        lines += [f"  allowed: {reason}" for reason in self.reasons]
+        lines += [f"    {statement};" for statement in self.history.schedule.setup]
         for name, history in ("Cairn", self.history), ("PostgreSQL", self.their_history):
             if history:
                 lines += [f"  {name}:", *(f"  {show_call(call)}" for call in history.calls)]
@@ -53,21 +54,21 @@ class Judge:
     def judge(self, schedule, pace):
         history = self.cairn.play(schedule, pace)
         if not history.hung:
-            return self.examine(schedule, history, pace)
+            return self.examine(history, pace)
         return Verdict(Finding("a statement hangs", f"step {history.hung.sent}"), [], history)
 
-    def recurs(self, schedule, verdict):
-        return all(self.judge(schedule, CAREFUL).kind == verdict.kind for _ in range(CONFIRMATIONS))
+    def recurs(self, verdict):
+        return all(self.judge(verdict.history.schedule, CAREFUL).kind == verdict.kind for _ in range(CONFIRMATIONS))
 
 
 class MigrationJudge(Judge):
-    def examine(self, schedule, history, pace):
+    def examine(self, history, pace):
         faults = "; ".join(migrations.audit(history, self.cairn.observer.query(migrations.CONTENTS).rows))
         return Verdict(Finding("a migration loses a write, or fails", faults) if faults else None, [], history)
 
-    def shrink(self, schedule, verdict):
-        """A part of a migration may lose rows by right."""
-        return schedule, verdict
+    def shrink(self, verdict):
+        """A part of a migration may well lose rows."""
+        return verdict
 
 
 class ComparingJudge(Judge):
@@ -75,33 +76,41 @@ class ComparingJudge(Judge):
         super().__init__(cluster, database)
         self.postgres = Player([postgres.port], database)
 
-    def examine(self, schedule, history, pace):
-        violation = invariants.first_violation(self.cairn, schedule.tables)
-        return Verdict(violation, [], history) if violation else self.compare(schedule, history, pace)
+    def examine(self, history, pace):
+        violation = invariants.first_violation(self.cairn)
+        return Verdict(violation, [], history) if violation else self.compare(history, pace)
 
-    def compare(self, schedule, history, pace):
-        reasons = []
-        for play, columns in (comparison.follow, None), (comparison.replay, comparison.FIRST_COLUMNS):
-            self.postgres.begin(schedule, pace)
-            difference, finding = play(self.postgres, history), None
-            if difference and (reason := allowed.reason_for(difference)):
-                reasons.append(reason)
-                continue
-            if difference:
-                finding = finding_of(difference)
-            elif play is comparison.follow and any(call.step.is_slow for call in history.calls):
-                continue
-            elif tables := comparison.differing_tables(self.postgres, history, columns):
-                ours, theirs = (show_answer(each.contents[tables[0]]) for each in (history, self.postgres.history))
-                finding = Finding("the final rows differ", f"{tables[0]}: Cairn {ours}; PostgreSQL {theirs}", False)
-            return Verdict(finding, reasons, history, self.postgres.history)
-        return Verdict(None, reasons, history, self.postgres.history)
+    def compare(self, history, pace):
+        is_early = any(allowed.obeys_running_change(history, call) for call in history.calls)
+        reasons = [allowed.EARLY_CONSTRAINT] if is_early else []
+        self.postgres.begin(history.schedule, pace)
+        first = comparison.follow(self.postgres, history)
+        reason = first and allowed.reason_for(first)
+        if not reason and (first or not any(call.step.is_slow for call in history.calls)):
+            return self.conclude(history, first, reasons)
+        reasons += [reason] if reason else []
 
-    def shrink(self, schedule, verdict):
-        """(a schedule with as few steps as still show the fault, its verdict)."""
+        self.postgres.begin(history.schedule, pace)
+        second = comparison.replay(self.postgres, history)
+        must_agree = second and reason == allowed.NEWER_SNAPSHOT and second.call is first.call
+        if second and not must_agree and (reason := allowed.reason_for(second)):
+            return Verdict(None, [*reasons, reason], history, self.postgres.history)
+        return self.conclude(history, second, reasons, comparison.FIRST_COLUMNS)
+
+    def conclude(self, history, difference, reasons, columns=None):
+        finding = finding_of(difference) if difference else None
+        if not difference and (tables := comparison.differing_tables(self.postgres, history, columns)):
+            ours, theirs = (show_answer(each.contents[tables[0]]) for each in (history, self.postgres.history))
+            finding = Finding("the final rows differ", f"{tables[0]}: Cairn {ours}; PostgreSQL {theirs}", False)
+        return Verdict(finding, reasons, history, self.postgres.history)
+
+    def shrink(self, verdict):
+        """The verdict on as few steps as still show the fault."""
+        schedule = verdict.history.schedule
+
         def still_fails(steps):
             return self.judge(schedule._replace(steps=steps), SHRINKING).kind == verdict.kind
 
         shorter = schedule._replace(steps=shorten(schedule.steps, still_fails))
         again = self.judge(shorter, CAREFUL)
-        return (shorter, again) if again.kind == verdict.kind else (schedule, verdict)
+        return again if again.kind == verdict.kind else verdict

@@ -15,7 +15,7 @@ from interleaving.schedules import Step
 from seeded import EMPTY
 
 UNLOCK_ALL = "SELECT pg_advisory_unlock_all()"
-POLL_MAX_S = 0.2
+POLL_MIN_S, POLL_MAX_S = 0.06, 0.3
 HEAD_START_S = 0.1  # of a slow change
 
 
@@ -90,14 +90,14 @@ class Player:
         self.observer = pgwire.Connection(ports[0], timeout_s=120, connect_timeout_s=60, database=database)
         self.threads = concurrent.futures.ThreadPoolExecutor(len(NAMES))
         self.sessions = [Session(ports[number % len(ports)], database) for number in range(len(NAMES))]
-        self.history, self.pace = History(), None
+        self.history = self.pace = None
 
     def running(self):
         return [session for session in self.sessions if session.call]
 
     def begin(self, schedule, pace):
         self.abandon()
-        self.history, self.pace = History(), pace
+        self.history, self.pace = History(schedule), pace
         self.observer.run("; ".join([EMPTY, *schedule.setup]))
         if self.cluster:
             for session in self.sessions[:len(self.ports)]:  # its node learns of the new tables
@@ -107,8 +107,9 @@ class Player:
         """Ends what the last play has left running or open."""
         until("the last play's statements end", lambda: all([session.try_reset() for session in self.sessions]), 120)
 
-    def read_contents(self, tables):
-        self.history.contents = {table: ask(self.observer, f"SELECT * FROM {table}") for table in tables}
+    def read_contents(self):
+        for table in self.history.schedule.tables:
+            self.history.contents[table] = ask(self.observer, f"SELECT * FROM {table}")
 
     def play(self, schedule, pace):
         """The steps of a waiting session are put off. In the end, every session commits and releases its locks."""
@@ -122,7 +123,7 @@ class Player:
             if not step or self.has_effect(step):
                 self.send(step or Step(0, "pause"))
         if not self.history.hung:
-            self.read_contents(schedule.tables)
+            self.read_contents()
         return self.history
 
     def has_effect(self, step):
@@ -179,14 +180,14 @@ class Player:
 
     def settle(self, step, number):
         """Returns when each call has ended or waits outside a cycle, or when one hangs."""
-        since, before, poll_s = time.monotonic(), None, self.pace.gap_s
+        since, before, poll_s = time.monotonic(), None, POLL_MIN_S
         while running := self.running():
             done = concurrent.futures.wait([session.future for session in running], poll_s, "FIRST_COMPLETED").done
             if done:
                 ended = [session for session in running if session.future in done]
                 ended.sort(key=lambda session: session.future.result()[1])
                 self.history.endings += [session.finish(number) for session in ended]
-                since, before, poll_s = time.monotonic(), None, self.pace.gap_s
+                since, before, poll_s = time.monotonic(), None, POLL_MIN_S
                 continue
             waits, elapsed_s = self.look(number), time.monotonic() - since
             due = [session for session in running if not self.is_at_rest(session, waits[session], step, elapsed_s)]
@@ -194,7 +195,7 @@ class Player:
                 if elapsed_s > self.pace.hang_s:
                     self.history.hung = (due or running)[0].call
                     return
-                before, poll_s = None, min(poll_s * 1.5, POLL_MAX_S)
+                before, poll_s = None, min(max(poll_s * 1.5, POLL_MIN_S), POLL_MAX_S)
             elif waits == before:
                 return
             else:

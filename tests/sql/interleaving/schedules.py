@@ -149,6 +149,7 @@ class Vocabulary:
         return self.alter + self.pick([
             f" ADD empty_{self.number} int", f" ADD seven_{self.number} int NOT NULL DEFAULT 7",
             f" ADD seven_{self.number} int DEFAULT 7 + floor(random())",
+            f" ADD empty_{self.number} int {self.pick(['UNIQUE', 'REFERENCES parent'])}",
             " DROP x", " ALTER x SET DEFAULT 8", " ALTER x TYPE bigint"])
 
     def constraint(self):
@@ -164,6 +165,8 @@ class Vocabulary:
             f" ADD seven_{self.number} int DEFAULT 7 + length(pg_sleep(0.2)::text)",
             f" ADD seven_{self.number} int NOT NULL DEFAULT 7 + length(pg_sleep(0.2)::text)",
             f" ADD CONSTRAINT check_{self.number} CHECK ({sleep})",
+            f" ADD CONSTRAINT distinct_{self.number} UNIQUE ({self.key}), ADD CHECK ({sleep})",
+            f" ADD CONSTRAINT pairs_{self.number} UNIQUE (n, id), ADD CHECK ({sleep})",
             f" ADD CONSTRAINT zero_{self.number} CHECK ({sleep} AND n = 0)"])
 
     def other_change(self):
