@@ -83,7 +83,7 @@ static enum status put_later(struct sql_row_writer *writer, const struct sql_ent
 enum entry_owner { OWNER_THIS_ROW, OWNER_OTHER_ROW, OWNER_NONE };
 
 /* While a unique index is being built, a row's key may belong to another row, or not be there yet.
- * The commit validates the answer, and the lock keeps the backfill from changing it. */
+ * The commit validates the answer, and the lock keeps the backfill and other writers away. */
 static enum status find_owner(struct sql_row_writer *writer, uint32_t index,
                               const struct sql_entry *entry, enum entry_owner *owner,
                               struct sql_error *error) {
@@ -93,7 +93,7 @@ static enum status find_owner(struct sql_row_writer *writer, uint32_t index,
     txn_write_all_tombstones(writer->txn); /* a sorted build watches this key */
     struct buf found = BUF_INIT;
     unsigned flags = TXN_KEEP;
-    if (!writer->alone && txn_isolation_level(writer->txn) == TXN_READ_COMMITTED)
+    if (writer->alone || txn_isolation_level(writer->txn) == TXN_READ_COMMITTED)
         flags |= txn_lock_flags(LOCK_KEY_WRITE) | TXN_RESERVE;
     enum status status = txn_get(writer->txn, buf_slice(&entry->key), flags, &found, &lower);
     if (status != STATUS_OK)

@@ -138,6 +138,18 @@ def no_spared_writer_violates_a_constraint():
 
 
 @test
+def writers_that_remove_duplicates_beside_a_unique_build_do_not_fail():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        for other in "c", "s":
+            play(cluster, sessions, f"session {other} gives up the same value in a statement by itself", [
+                "b: update t set v = 0", "b: begin; update t set v = 3 where id = 3",
+                "a: create unique index on t (v) -> waits", "b: update t set v = 2 where id = 2",
+                f"{other}: update t set v = 1 where id = 1 -> waits", "b: commit -> COMMIT",
+                f"{other} -> UPDATE 1", "a -> CREATE INDEX"])
+
+
+@test
 def a_backfill_returns_to_locked_rows():
     filled = "a: select count(r), count(distinct r) from t"
     with Cluster() as cluster:
