@@ -8,6 +8,7 @@ Each row has a test of a Difference, `d` (comparison.py). The first that applies
 import re
 
 from interleaving.history import WAITS, show_answer
+from interleaving.schedules import NEW_NAME
 
 STRONG_LOCK = "^LOCK .* IN (?!ACCESS SHARE|ROW SHARE|ROW EXCLUSIVE)"
 
@@ -172,6 +173,13 @@ def change_waits_for_other_change(d):
     return d.only_cairn_waits and is_due and d.blocker_has(lambda step: step.is_change or step.has(STRONG_LOCK))
 
 
+def failed_build_is_undone(d):
+    """PostgreSQL keeps an invalid index."""
+    failed = [call for call in d.postgres.history.calls if call.step.has("UNIQUE INDEX CONCURRENTLY") and call.sqlstate]
+    return d.theirs == "23505" and any(call.step.has(rf" {name} ") for call in failed if call is not d.their_call
+                                       for name in re.findall(NEW_NAME, d.theirs.message))
+
+
 def grant_waits_at_commit(d):
     if d.step.has("^GRANT") and d.call.transaction.is_block:
         return d.only_postgres_waits and d.blocker_has(is_change)
@@ -256,6 +264,7 @@ DIFFERENCES = {
     "an online change holds no lock while it waits or runs": passes_online_change,
     "a schema change waits for row locks": change_waits_for_locks,
     "a schema change waits for other changes and strong locks": change_waits_for_other_change,
+    "a failed index build leaves nothing": failed_build_is_undone,
     "in a block, GRANT conflicts only at COMMIT": grant_waits_at_commit,
     "later writers queue behind an incompatible change": queues_behind_incompatible_change,
     "a new foreign key, REINDEX, or an index in a block takes EXCLUSIVE": change_takes_exclusive,
