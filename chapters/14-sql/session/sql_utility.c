@@ -23,6 +23,7 @@
 #include "sql_sweep.h"
 #include "sql_system_internal.h"
 #include "sql_transaction.h"
+#include "txn_fence.h"
 
 /* ---- rows of text ---------------------------------------------------------------------------- */
 
@@ -374,7 +375,7 @@ static enum status set_constraints_in(struct sql_command *command, const char *s
     return STATUS_OK;
 }
 
-enum status sql_command_set_constraints(struct sql_command *command) {
+static enum status set_constraints(struct sql_command *command) {
     struct sql_context *context = &command->session->context;
     const struct ast_tables *names = command->statement->tables;
     if (names->count == 0)
@@ -391,6 +392,15 @@ enum status sql_command_set_constraints(struct sql_command *command) {
                                  "constraint \"%s\" does not exist", name->name);
     }
     return STATUS_OK;
+}
+
+/* Its checks cannot be repeated, so they pass the fences that those at the commit would pass. */
+enum status sql_command_set_constraints(struct sql_command *command) {
+    struct sql_context *context = &command->session->context;
+    if (context->txn != NULL) txn_let_reads_pass(context->txn, true);
+    enum status status = set_constraints(command);
+    if (context->txn != NULL) txn_let_reads_pass(context->txn, false);
+    return status;
 }
 
 /* Without a plug-in LISTEN is refused, so there is never a subscription to end. */

@@ -2,6 +2,7 @@
 is wrong afterwards. Sessions a, b and c are on nodes 1, 2 and 3."""
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
 from cairntest.check import equal, say, slow, test
@@ -269,3 +270,43 @@ def the_commits_of_a_grant_do_not_grow_with_its_tables():
         sql.query("GRANT SELECT ON ALL TABLES IN SCHEMA public TO PUBLIC")
         commits = metric(cluster[1], "cairn_txn_commits_total") - before
         assert commits < 25, f"{commits} commits"
+
+
+@test
+def every_kind_of_statement_goes_on_after_a_compatible_change():
+    statements = ("set constraints all immediate", "declare c cursor for select * from t",
+                  "explain analyze update t set v = 0")
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        for statement in statements:
+            play(cluster, sessions, statement, [
+                "a: create table child (id int references t initially deferred)",
+                "b: begin; insert into child values (1); update t set v = 0 where id = 2",
+                "a: grant select on t to public -> GRANT", f"b: {statement} -> succeeds", "b: commit -> COMMIT"])
+
+
+@test
+def a_grant_does_not_fail_a_copy_whose_trigger_writes_the_table():
+    with Cluster() as cluster, ThreadPoolExecutor(1) as pool:
+        admin, loader, gate = (node.connect() for node in cluster.nodes)
+        admin.query("""CREATE TABLE t (id int); CREATE TABLE log (id int PRIMARY KEY);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO log VALUES (NEW.id);
+                IF NEW.id = 2 THEN PERFORM pg_advisory_xact_lock(1); END IF; RETURN NEW; END';
+            CREATE TRIGGER note BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION note()""")
+
+        def waits(session):
+            return gate.query(f"SELECT cardinality(pg_blocking_pids({session.pid})) > 0").value == "t"
+
+        gate.query("SELECT pg_advisory_lock(1)")
+        loader.query("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (1)")
+        loader.send(pgwire.message(b"Q", b"COPY t FROM STDIN\0") + pgwire.message(b"d", b"2\n3\n")
+                    + pgwire.message(b"c"))
+        until("the COPY is at the gate", lambda: waits(loader))
+        granted = pool.submit(admin.query, "GRANT SELECT ON log TO PUBLIC")
+        until("the GRANT ends or waits", lambda: granted.done() or waits(admin))
+        gate.query("SELECT pg_advisory_unlock(1)")
+        while loader.receive()[0] != b"Z":
+            pass
+        equal("COMMIT", loader.query("COMMIT").tag)
+        granted.result()
+        equal("3", admin.query("SELECT count(*) FROM log").value)
