@@ -2,6 +2,7 @@
 #include "sql_revocation.h"
 
 #include "codec.h"
+#include "feature_level.h"
 #include "mem.h"
 #include "peers.h"
 #include "rpc_client.h"
@@ -90,7 +91,8 @@ void sql_revocation_announce(struct sql_server *server) {
     uint64_t max_age_ns = SQL_GLOBALS_MAX_AGE_NS;
     if (server->options.authenticates) max_age_ns += SQL_LOGIN_MAX_AGE_NS;
     uint64_t expiry_ns = env_deadline_ns(env, max_age_ns + CLOCK_MARGIN_NS);
-    if (expire_peers(server, expiry_ns)) return;
+    bool may_call = feature_enabled(server->options.features, FEATURE_LEVEL_9);
+    if (may_call && expire_peers(server, expiry_ns)) return;
     for (uint64_t now_ns; (now_ns = env_now_ns(env)) < expiry_ns;)
         if (co_sleep(env, expiry_ns - now_ns) != STATUS_OK) return;
 }
