@@ -120,7 +120,8 @@ def deadlocks_behind_waiter(d):
 def gets_newer_snapshot(d):
     """By a restart, or because its first lock moves the snapshot. The replay must then give Cairn's answer."""
     beside = d.history.beside(d.call.transaction)
-    has_reason = d.step.has(r"LATERAL|IN \(SELECT|SELECT sum| o ") or any(call.step.has("SET id =") for call in beside)
+    has_reason = d.step.has(r"LATERAL|IN \(SELECT|SELECT sum| o ") or any(
+        call.step.has("SET id =|^WITH gone") for call in beside)
     return d.call.sent < d.round and has_reason and not d.is_replay
 
 
@@ -150,7 +151,8 @@ def change_passes_writer(d):
 def change_passes_strict_writer(d):
     return d.only_postgres_waits and d.step.is_change and not d.call.transaction.is_block and all(
         blocker.is_strict or not any(step.locks_rows for step in blocker.steps_until(d.round))
-        for blocker in d.blockers) and not d.blocker_has(lambda step: step.is_change or step.has(STRONG_LOCK))
+        for blocker in d.blockers if blocker.calls[-1].last_round > d.round
+    ) and not d.blocker_has(lambda step: step.is_change or step.has(STRONG_LOCK))
 
 
 def change_fails_before_it_waits(d):
@@ -212,6 +214,20 @@ def taken_key_is_found_at_once(d):
         lambda step: step.has("UPDATE .*SET|DELETE FROM parent"))
 
 
+def passes_lost_reservation(d):
+    """The write finds another key taken, so it never needs the holder's."""
+    return d.only_postgres_waits and finds_key_taken(d.step, d.ours) and d.blocker_has(
+        lambda step: step.has("^INSERT")) and any(may_have_lost_lock(d.history, blocker) for blocker in d.blockers)
+
+
+def restart_locks_no_moved_row(d):
+    """PostgreSQL follows a row to its new primary key, and locks it even if it no longer matches."""
+    waited = [call for blocker in d.blockers for call in blocker.calls if call.has_waited and call.ended <= d.round]
+    return d.only_postgres_waits and any(
+        not call.sqlstate and not call.answer.rows and other.step.has("SET id =")
+        for call in waited for other in d.history.beside(call.transaction))
+
+
 def write_locks_every_key(d):
     return d.only_cairn_waits and finds_key_taken(d.step, d.theirs) and d.blocker_has(
         lambda step: step.has("INSERT|DELETE|SET (id|tag|parent)"))
@@ -270,6 +286,8 @@ DIFFERENCES = {
     "a new foreign key, REINDEX, or an index in a block takes EXCLUSIVE": change_takes_exclusive,
     "a failed statement keeps its locks until ROLLBACK TO": failed_statement_keeps_locks,
     "a key is taken even while its row is being updated": taken_key_is_found_at_once,
+    "a forced transfer loses the lock of an inserted key": passes_lost_reservation,
+    "a restarted statement does not lock a row that has moved": restart_locks_no_moved_row,
     "a write locks all its unique keys before it checks any": write_locks_every_key,
     "during a unique build, writers of one value wait for each other": duplicates_share_an_entry,
     "a deferred check locks the other table at the statement": deferred_check_locks_at_once,
@@ -283,6 +301,13 @@ def waiters_race(d):
     waiters = [call for call in d.history.running_in(d.round) if call.sent < d.round]
     return d.call in waiters and len(waiters) > 1 and not d.is_replay and (
         d.only_cairn_waits or d.only_postgres_waits or WAITS in (d.ours, d.theirs))
+
+
+def truncate_has_raced(d):
+    """Its answer does not show whether it came before another waiter. The replay takes Cairn's order."""
+    waited = [call for call in d.history.calls if call.has_waited and call.last_round < d.round]
+    return not d.is_replay and any(call.step.has("^TRUNCATE") and other.step.locks_rows and other.ended == call.ended
+                                   for call in waited for other in waited)
 
 
 def had_older_snapshot(d):
@@ -308,6 +333,7 @@ def only_postgres_fails(d):
 # Here PostgreSQL's answer says nothing about Cairn's.
 INCONCLUSIVE = {
     "not comparable: several waiters race": waiters_race,
+    "not comparable: TRUNCATE has raced with a writer": truncate_has_raced,
     "not comparable: a replayed step had an older snapshot": had_older_snapshot,
     "not comparable: a replay lacks the locks of waiting and failed statements": met_omitted_lock,
     "not comparable: a statement timed out without a wait": is_too_slow,
