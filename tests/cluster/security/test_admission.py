@@ -224,6 +224,29 @@ def psql_needs_no_names_for_the_owner_and_for_root():
 
 
 @test
+def bare_psql_and_cairn_see_the_same_tables_for_the_unix_user_postgres():
+    cairn = public_programs()[1]
+    uid = next((user.pw_uid for user in pwd.getpwall() if user.pw_name == "postgres"), None)
+    if uid is None:
+        skip("there is no Unix user postgres")
+
+    def output_of(*command):
+        status, text = run_program(command, **as_user(uid))
+        equal(0, status, text)
+        return text
+
+    cluster = owned_cluster("--insecure")
+    port, backups = f"--port={cluster.port}", temporary_directory()
+    os.chown(backups, uid, uid)
+    output_of("psql", "-X", "-h", "127.0.0.1", port, "-c", "CREATE TABLE notes AS SELECT 'from psql' AS body")
+    within(output_of(cairn, "sql", port, "-c", "TABLE notes"), "from psql")
+    within(output_of(cairn, "feed", "notes", port, "--initial-scan", "--until=now"), "from psql")
+    within(output_of(cairn, "sql", port, "--database=cairn", "-c", "TABLE patient"), "confidential")
+    output_of(cairn, "backup", port, f"--to={backups}")
+    cluster.kill_all()
+
+
+@test
 def unknown_names_are_refused_with_the_remedy():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         sql.run(f"{SECRET}; CREATE USER app")
