@@ -211,13 +211,27 @@ enum status sql_access_check_names(struct sql_context *context, const struct sql
     return status;
 }
 
-/* Changes of roles and grants that need not be announced to other nodes (sql_revocation.h). */
+/* DDL that need not be announced to other nodes (sql_revocation.h). */
 static bool keeps_all_rights(const struct ast_statement *statement) {
-    if (statement->kind == AST_GRANT)
+    switch (statement->kind) {
+    case AST_CREATE_TABLE:
+    case AST_CREATE_INDEX:
+    case AST_CREATE_SCHEMA:
+    case AST_CREATE_SEQUENCE:
+    case AST_CREATE_TYPE:
+    case AST_CREATE_DOMAIN:
+        return true;
+    case AST_CREATE_AS:
+        return !statement->create_as->replace;
+    case AST_GRANT:
         return !statement->grant->revoke || statement->grant->defaults;
-    if (statement->kind != AST_ROLE && statement->kind != AST_DATABASE) return false;
-    return statement->global->action == AST_GLOBAL_CREATE ||
-           statement->global->action == AST_GLOBAL_SET;
+    case AST_ROLE:
+    case AST_DATABASE:
+        return statement->global->action == AST_GLOBAL_CREATE ||
+               statement->global->action == AST_GLOBAL_SET;
+    default:
+        return false;
+    }
 }
 
 enum status sql_access_check_statement(struct sql_rule_check check, sql_rule *rule, bool is_ddl) {

@@ -1,11 +1,13 @@
 """Once a statement that takes rights away has returned, no node grants them any more."""
 import contextlib
+import itertools
 import json
 import signal
 import subprocess
+import time
 
 from cairntest.check import equal, test, within
-from cairntest.processes import Cluster
+from cairntest.processes import Cluster, until
 from cairntest.secure import secure_cluster
 from helpers.statements import sqlstate_of
 
@@ -57,6 +59,28 @@ def a_node_that_missed_the_announcement_grants_nothing_afterwards():
                 admin.run("REVOKE staff FROM anna")
                 paused.process.send_signal(signal.SIGCONT)
                 equal("42501", sqlstate_of(anna.query, "TABLE s.memo"))
+
+
+@test
+def creating_and_granting_does_not_wait_for_a_node_that_is_down():
+    """The wait lasts over a second every time, so a single quicker commit proves that there is none."""
+    numbers = itertools.count()
+
+    def commits_without_wait():
+        s = f"s{next(numbers)}"
+        admin.run(f"""BEGIN; CREATE SCHEMA {s}; CREATE TABLE {s}.t (i int); CREATE INDEX ON {s}.t (i);
+            CREATE VIEW {s}.v AS TABLE {s}.t; CREATE SEQUENCE {s}.n; CREATE TYPE {s}.e AS ENUM ();
+            CREATE DOMAIN {s}.d int; GRANT SELECT ON {s}.t TO anna""")
+        start = time.monotonic()
+        admin.run("COMMIT")
+        return time.monotonic() - start < 1
+
+    with Cluster() as cluster:
+        leader = cluster.leader()
+        with leader.connect() as admin:
+            admin.run("CREATE USER anna")
+            next(node for node in cluster.nodes if node is not leader).kill()
+            until("a commit without the wait", commits_without_wait)
 
 
 @contextlib.contextmanager
