@@ -6,6 +6,7 @@
  * when all is done. */
 #include "sql_dml_internal.h"
 #include "sql_moves.h"
+#include "sql_plan_properties.h"
 #include "sql_references.h"
 #include "sql_sequences.h"
 #include "txn_locks.h"
@@ -38,6 +39,37 @@ static enum status read_all(struct dml_statement *statement, const struct sql_pl
     }
 }
 
+static bool reads_all_of(const struct sql_plan *plan, const struct sql_shared *write) {
+    if (!plan || plan->kind == SQL_PLAN_LIMIT) return false;
+    if (plan->kind == SQL_PLAN_SHARED) return plan->shared.query == write;
+    return reads_all_of(plan->left, write) || reads_all_of(plan->right, write);
+}
+
+/* Does an aggregate or a sort consume all rows of the write before anything volatile runs? */
+static bool consumes_first(struct arena *arena, const struct sql_plan *plan,
+                           const struct sql_shared *write) {
+    for (; plan && !plan->right; plan = plan->left) {
+        bool blocks = (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0) ||
+                      (plan->kind == SQL_PLAN_SORT && plan->sort.presorted.count == 0);
+        if (blocks && reads_all_of(plan->left, write) &&
+            !sql_plan_dependencies(arena, plan).is_volatile)
+            return true;
+    }
+    return false;
+}
+
+/* PostgreSQL runs a write as its rows are read. Is that over before currval can be called? */
+static bool ends_unobserved(struct dml_statement *statement, uint32_t place) {
+    const struct sql_prepared *prepared = statement->request->prepared;
+    const struct bound_statement *bound = prepared->bound;
+    const struct sql_shared *write = &bound->writes[place]->shared;
+    for (uint32_t i = place + 1; i < bound->write_count; i++) {
+        const struct sql_plan *next = bound->writes[i]->shared.first;
+        if (bound->writes[i]->references > 0) return consumes_first(&statement->arena, next, write);
+    }
+    return consumes_first(&statement->arena, prepared->plan, write);
+}
+
 static enum status run_itself(struct dml_statement *statement, uint64_t *rows,
                               struct sql_run **returned, struct sql_error *error) {
     const struct sql_plan *plan = statement->request->prepared->plan;
@@ -56,9 +88,10 @@ static enum status run_writes(struct dml_statement *statement, bool are_read,
         uint64_t rows;
         if ((with->references > 0) != are_read) continue;
         TRY(sql_run_turn_to(statement->run, with->shared.first, error));
-        sql_sequences_begin_step(statement->context);
+        struct sql_sequence_mark step = sql_sequences_mark(statement->context, &statement->arena);
         enum status status = dml_write(statement, with->shared.first, &rows, &returned, error);
-        if (status == STATUS_OK && are_read && rows > 1) sql_sequences_end_step(statement->context);
+        if (status == STATUS_OK && are_read && rows > 1 && !ends_unobserved(statement, i))
+            sql_sequences_end_step(statement->context, step);
         if (status == STATUS_OK && are_read)
             status = sql_run_share(statement->run, &with->shared, returned, error);
         sql_run_free(returned);
@@ -93,11 +126,13 @@ enum status sql_dml_execute(struct sql_context *context,
     struct sql_trigger_log trigger_log = {0};
     arena_init_from(&trigger_log.arena, request->memory);
     if (!context->frame.runs_inner) context->frame.trigger_log = &trigger_log;
+    struct sql_sequence_mark start = {0};
+    if (statement.several) start = sql_sequences_mark(context, &statement.arena);
     enum status status = sql_run_start(context, request, &statement.run, error);
     if (status == STATUS_OK) status = run_writes(&statement, true, error);
     if (status == STATUS_OK) status = run_itself(&statement, rows, returned, error);
     if (status == STATUS_OK) status = run_writes(&statement, false, error);
-    if (statement.several) sql_sequences_end_steps(context);
+    if (statement.several) sql_sequences_end_steps(context, start);
     if (status == STATUS_OK) status = sql_moves_verdict(context, error);
     if (status == STATUS_OK) status = unlock_unwritten(&statement, mark, error);
     sql_run_free(statement.run);

@@ -33,11 +33,18 @@ void sql_sequences_repeat_statement(struct sql_context *context);
 
 /* Some statements run in steps, each for all rows, where PostgreSQL takes one row through all of
  * them. currval in a later step would return the last row's value for every row. So once a step
- * has drawn several values from a sequence, currval fails with 0A000 until the next nextval, or
- * until the steps end. */
-void sql_sequences_begin_step(struct sql_context *context);
-void sql_sequences_end_step(struct sql_context *context);
-void sql_sequences_end_steps(struct sql_context *context);
+ * has drawn several values from a sequence, currval fails with 0A000 until the next nextval or
+ * setval, or until the steps end.
+ *
+ * A mark is taken where a step or a statement begins, and lives in `arena`. Only what was drawn
+ * since then counts, so the steps of a nested statement leave those of its caller alone. */
+struct sql_sequence_mark {
+    const struct sql_session_sequence *items;
+    size_t count;
+};
+struct sql_sequence_mark sql_sequences_mark(const struct sql_context *context, struct arena *arena);
+void sql_sequences_end_step(struct sql_context *context, struct sql_sequence_mark step);
+void sql_sequences_end_steps(struct sql_context *context, struct sql_sequence_mark statement);
 
 /* The state that the session's next nextval would find, whatever its snapshot. Only a historical
  * transaction reads an older one. */

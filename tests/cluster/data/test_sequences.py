@@ -63,6 +63,37 @@ def currval_is_refused_where_every_row_would_get_the_value_of_the_last():
         equal("4", sql.query("SELECT currval('t_id_seq')").value)
 
 
+WRITE = "WITH w AS (INSERT INTO a VALUES (DEFAULT), (DEFAULT), (DEFAULT) RETURNING id) "
+
+
+@test
+def currval_stays_refused_after_a_function_has_run_a_write_in_with():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("""CREATE TABLE a (id serial); CREATE TABLE b (id serial);
+            CREATE FUNCTION f() RETURNS int LANGUAGE plpgsql AS $$ DECLARE n int; BEGIN
+                WITH v AS (INSERT INTO b VALUES (DEFAULT), (DEFAULT) RETURNING id) SELECT max(id) INTO n FROM v;
+                RETURN n; END $$""")
+        equal([("2", "2"), ("4", "4"), ("6", "6")], sql.query(WRITE + "SELECT f(), currval('b_id_seq') FROM w").rows)
+        for statement in (WRITE + "SELECT id, f(), currval('a_id_seq') FROM w",
+                          WRITE.replace("RETURNING id", "RETURNING id, f()") + "SELECT currval('a_id_seq') FROM w"):
+            fails("0A000", lambda: sql.query(statement))
+
+
+@test
+def currval_works_once_the_written_rows_are_consumed_or_the_sequence_is_set():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("CREATE TABLE a (id serial)")
+        for query, rows in (("SELECT count(*), currval('a_id_seq') FROM w", [("3", "3")]),
+                            ("SELECT n, lastval() FROM (SELECT max(id) AS n FROM w) m", [("6", "6")]),
+                            ("SELECT id, lastval() FROM w ORDER BY id", [("7", "9"), ("8", "9"), ("9", "9")]),
+                            ("SELECT setval('a_id_seq', 100), currval('a_id_seq') FROM w", [("100", "100")] * 3)):
+            equal(rows, sql.query(WRITE + query).rows, query)
+        for query in ("SELECT sum(lastval()) FROM w", "SELECT count(*) FROM w WHERE id = lastval()",
+                      "SELECT count(*), lastval() FROM (TABLE w LIMIT 1) l", "SELECT id FROM w ORDER BY lastval()",
+                      "SELECT setval('a_id_seq', 200, false), lastval() FROM w"):
+            fails("0A000", lambda: sql.query(WRITE + query))
+
+
 def disturb(cluster, serials, number):
     """Yields after each event."""
     until("a split", lambda: cluster.cairn("range", "split", f"/101/1/{number}")[0] == 0)
