@@ -43,6 +43,26 @@ def a_stored_sequence_that_a_domain_owns_is_dumped():
         within(dump, "CREATE SEQUENCE public.of_domain")
 
 
+@with_binaries
+def rules_of_release_0_12_keep_a_back_reference_to_a_skipped_group():
+    matches = r"word ~ '^(?:(a)|b)*\1$'"
+    in_path = r"""doc @@ '$ like_regex "^(?:(a)|b)*\\1$"'"""
+    with cluster_of(LEVEL_8, 1) as cluster:
+        with cluster[1].connect() as sql:
+            sql.run(f"""CREATE TABLE t (id int, word text CHECK ({matches}), doc jsonb CHECK ({in_path}));
+                CREATE INDEX by_word ON t (id) WHERE {matches}; CREATE INDEX by_doc ON t (id) WHERE {in_path}""")
+        cluster[1].stop()
+        cluster[1].release = ""
+        cluster[1].start().await_serving()
+        cairn(cluster, 0, "cluster", "upgrade")
+        with cluster[1].connect() as sql:
+            sql.run("""INSERT INTO t VALUES (1, 'aba', '"aba"'); SET enable_seqscan = off""")
+            fails("23514", lambda: sql.query("INSERT INTO t VALUES (2, 'ab')"))
+            for condition in matches, in_path:
+                fails("0A000", lambda: sql.query(f"SELECT id FROM t WHERE id = 1 AND {condition}"))
+        equal({"by_word", "by_doc"}, outdated(cluster))
+
+
 DEFINITIONS = rf"""
     CREATE FUNCTION unit(word text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN {GROUP}; END $$;
     CREATE TABLE t (id int PRIMARY KEY, word text, kinds regtype[]);

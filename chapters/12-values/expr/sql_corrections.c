@@ -47,11 +47,15 @@ static bool was_corrected_at_level_8(const struct sql_expr *call) {
 }
 
 static bool was_corrected_at_level_9(const struct sql_expr *call) {
-    if (!has_regex(call) || call->type == SQL_BOOL || call->call.function->args[1] != SQL_TEXT)
-        return false;
+    static const char *const back_references[] = {"\\1", "\\2", "\\3", "\\4", "\\5",
+                                                  "\\6", "\\7", "\\8", "\\9", NULL};
+    if (!has_regex(call)) return false;
     const struct sql_expr *pattern = sql_expr_strip_relabel(call->args[1]);
     if (pattern->kind != SQL_EXPR_CONST) return true;
     if (pattern->constant.is_null) return false;
+    bool may_refer_back = has_any(pattern->constant.text, back_references);
+    if (call->call.function->args[1] == SQL_JSONPATH) return may_refer_back;
+    if (call->type == SQL_BOOL && !may_refer_back) return false;
     bool is_similar = call->arg_count == 3 && calls(call, " substring "); /* its group is single */
     return !is_similar && sql_regex_may_skip_groups(pattern->constant.text);
 }

@@ -14,6 +14,14 @@
 /* Which match counts; what decides it first stays. */
 enum preference { UNDECIDED, LONGEST, SHORTEST };
 
+/* What a back reference at this place in the pattern would find in a group. */
+enum capture {
+    CAPTURE_SET,
+    CAPTURE_OPTIONAL,   /* a match may have skipped the group */
+    CAPTURE_REFERENCED, /* likewise, and a back reference has read it since */
+    CAPTURE_STALE       /* the last repetition may have skipped it */
+};
+
 enum {
     DEPTH_MAX = 250,                /* of parentheses, as in PCRE2 */
     PATTERN_BYTES_MAX = 256 * 1024, /* translating and compiling cannot yield */
@@ -29,7 +37,7 @@ struct level {
     bool looks_around; /* it is a lookahead or lookbehind constraint */
     bool varies;       /* it has a quantifier or an alternative */
     size_t start;      /* where in `out` its parenthesis is */
-    uint32_t groups_before;
+    uint32_t groups_before, groups_before_alternative;
     bool needs_text;      /* the alternative at hand cannot match the empty string */
     bool may_be_empty;    /* an earlier alternative can */
     bool has_choice;      /* it has alternatives */
@@ -46,10 +54,11 @@ struct translation {
     enum preference pending;            /* of the last atom, unless a quantifier follows */
     struct buf preferences;             /* of each capturing group: an enum preference in a byte */
     struct buf repeats_empty;           /* of each capturing group: a bool */
+    struct buf captures;                /* of each capturing group: an enum capture in a byte */
     uint32_t lookarounds;               /* that are open */
     bool in_choice;                     /* the outermost group at hand has alternatives */
     size_t choices_end; /* where in `out` the last such group ends; 0: there is none */
-    bool refers_back;
+    bool refers_back, refers_to_skipped;
     bool operand; /* something stands here that may be repeated */
     size_t atom;  /* where in `out` it begins, if it is one character or class; SIZE_MAX: a group */
     bool atom_needs_text; /* it cannot match the empty string */
@@ -146,6 +155,9 @@ static enum status back_reference(struct translation *t, size_t len, unsigned gr
         closed &= t->levels[depth].group != group;
     if (!closed) return invalid(t, "invalid backreference number");
     t->refers_back = true;
+    uint8_t *capture = &t->captures.data[group - 1];
+    t->refers_to_skipped |= *capture == CAPTURE_STALE;
+    if (*capture == CAPTURE_OPTIONAL) *capture = CAPTURE_REFERENCED;
     buf_printf(&t->out, "\\g{%u}", group);
     t->rest = slice_from(t->rest, len);
     return STATUS_OK;
@@ -384,9 +396,21 @@ static uint32_t add_capture(struct translation *t, uint32_t parent) {
     t->groups++;
     buf_append_byte(&t->preferences, UNDECIDED);
     buf_append_byte(&t->repeats_empty, false);
+    buf_append_byte(&t->captures, CAPTURE_SET);
     ARENA_GROW(t->arena, t->parents, t->groups);
     t->parents[t->groups] = parent;
     return t->groups;
+}
+
+/* Applies to all groups but the first `groups_before`. */
+static void make_optional(struct translation *t, uint32_t groups_before) {
+    for (uint32_t i = groups_before; i < t->groups; i++)
+        if (t->captures.data[i] == CAPTURE_SET) t->captures.data[i] = CAPTURE_OPTIONAL;
+}
+
+static void end_alternative(struct translation *t, struct level *level) {
+    make_optional(t, level->groups_before_alternative);
+    level->groups_before_alternative = t->groups;
 }
 
 static void open_alternative(struct translation *t) {
@@ -400,6 +424,7 @@ static void open_plain_group(struct translation *t, bool is_written) {
     struct level *level = &t->levels[t->depth];
     if (t->lookarounds == 0 && (is_written || t->captures_all))
         level->group = add_capture(t, t->levels[t->depth - 1].alternative);
+    level->groups_before_alternative = t->groups;
     (void)replace(t, is_written ? "(" : "(?:", level->group > 0 ? "(" : "(?:");
     if (level->group > 0 && t->captures_all) open_alternative(t);
     if (level->group == 0 || !is_written) return;
@@ -411,8 +436,10 @@ static void open_plain_group(struct translation *t, bool is_written) {
 static enum status open_group(struct translation *t) {
     if (t->depth == DEPTH_MAX) return invalid(t, "parentheses are too deeply nested");
     struct level *level = &t->levels[++t->depth];
-    *level =
-        (struct level){.preference = UNDECIDED, .start = t->out.len, .groups_before = t->groups};
+    *level = (struct level){.preference = UNDECIDED,
+                            .start = t->out.len,
+                            .groups_before = t->groups,
+                            .groups_before_alternative = t->groups};
     t->operand = false;
     t->atoms_left = 0;
     if (at(t, 1) != '?' || at(t, 2) == ':') {
@@ -452,6 +479,7 @@ static enum status close_group(struct translation *t) {
     level->skips_groups |=
         level->has_choice && t->groups > level->groups_before + (level->group > 0);
     t->levels[t->depth].skips_groups |= level->skips_groups;
+    if (level->has_choice) end_alternative(t, level);
     if (level->alternative > 0) buf_append_byte(&t->out, ')');
     if (level->group > 0) t->preferences.data[level->group - 1] = (uint8_t)level->preference;
     t->lookarounds -= level->looks_around;
@@ -500,6 +528,11 @@ static void note_skipped_groups(struct translation *t, struct repetition count) 
     const struct level *closed = &t->levels[t->depth + 1];
     if (count.high > 1) t->skips_groups |= closed->skips_groups;
     if (count.low == 0) t->levels[t->depth].skips_groups |= t->groups > closed->groups_before;
+    for (uint32_t i = closed->groups_before; count.high > 1 && i < t->groups; i++) {
+        t->refers_to_skipped |= t->captures.data[i] == CAPTURE_REFERENCED;
+        if (t->captures.data[i] != CAPTURE_SET) t->captures.data[i] = CAPTURE_STALE;
+    }
+    if (count.low == 0) make_optional(t, closed->groups_before);
 }
 
 static enum status quantifier(struct translation *t) {
@@ -540,6 +573,7 @@ static void plain(struct translation *t, uint8_t c) {
         t->levels[t->depth].may_be_empty |= !t->levels[t->depth].needs_text;
         t->levels[t->depth].needs_text = false;
         t->levels[t->depth].has_choice = true;
+        end_alternative(t, &t->levels[t->depth]);
         t->in_choice |= t->depth > 0;
         t->atoms_left = 0;
     }
@@ -650,6 +684,7 @@ static struct sql_regex_pattern result_of(const struct translation *t, struct ar
         .repeats_empty = repeats_empty,
         .choices_end = t->choices_end,
         .refers_back = t->refers_back,
+        .refers_to_skipped = t->refers_to_skipped && t->rules.answers == SQL_ANSWERS_LATEST,
         .lookbehinds = t->lookbehinds,
         .lookbehind_count = t->lookbehind_count};
 }
@@ -677,6 +712,7 @@ static enum status translate_whole(struct translation t, struct slice options,
     buf_deinit(&t.out);
     buf_deinit(&t.preferences);
     buf_deinit(&t.repeats_empty);
+    buf_deinit(&t.captures);
     return status;
 }
 

@@ -42,6 +42,7 @@ struct sql_regex_pattern {
     const bool *repeats_empty; /* likewise: it is in a loop that may end with an empty iteration */
     size_t choices_end; /* where in `text` the last group with alternatives ends; 0: none has */
     bool refers_back;
+    bool refers_to_skipped; /* a back reference may see what an earlier repetition captured */
     const struct sql_regex_lookbehind *lookbehinds;
     uint32_t lookbehind_count;
     /* The same pattern with the lookbehinds left in `text`. NULL if lookbehind_count is 0. */

@@ -105,3 +105,15 @@ def password_hashes_leave_the_node_responsive_and_can_be_cancelled():
             observer.run(f"SELECT pg_cancel_backend({sql.pid})")
         equal(["57014", "57014"], [result.result() for result in results[1:]])
         equal("13", observer.query("SELECT length(crypt('the queue is empty', 'ab'))").value)
+
+
+@test
+def a_back_reference_to_a_group_that_a_repetition_can_skip_is_refused():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        # PostgreSQL gives false, {a}, false, false and false.
+        for call in (r"'aba' ~ '^(?:(a)|b)*\1$'", r"regexp_match('ab', '(?:(a)|b)*\1?')",
+                     r"'aba' ~ '^(?:(a)|b\1)+$'", r"'ababa' ~ '^(?:(a)?b\1)+$'", r"'abba' ~ '^(?:(a)*b){2}\1$'"):
+            fails("0A000", lambda: sql.query(f"SELECT {call}"))
+        for text, pattern in (("aab", r"^(?:(a)\1|b)*$"), ("abb", r"^(a|b)*\1$"), ("aa", r"^(?:(a)|b)\1$"),
+                              ("aba", r"^(a)?(?:b\1)*$"), ("abxx", r"^(?:(a)|b)+(x)\2$")):
+            equal("t", sql.query(f"SELECT '{text}' ~ '{pattern}'").value, pattern)
