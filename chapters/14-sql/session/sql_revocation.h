@@ -4,8 +4,7 @@
  *
  * Nodes cache roles and grants for SQL_GLOBALS_MAX_AGE_NS. After the commit, the gateway tells each
  * node to expire them. If a node does not confirm that, or knows a node that the gateway does not,
- * the gateway waits until every cache has expired by age. That also covers a release without the
- * method, which therefore needs no feature level. */
+ * the gateway waits until every cache has expired by age. Below feature level 9 it always does. */
 #ifndef CAIRN_SQL_REVOCATION_H
 #define CAIRN_SQL_REVOCATION_H
 

@@ -132,7 +132,7 @@ static void become(char letter) {
     close_http();
     scene.caller = caller;
     scene.login = (struct sql_client_login){user, caller->password, sql_client_scram_respond,
-                                            sql_client_scram_end};
+                                            sql_client_scram_end, NULL};
     buf_deinit(&scene.authorization);
     if (caller->password == NULL) return;
     char *pair = mem_printf("%s:%s", user, caller->password);
