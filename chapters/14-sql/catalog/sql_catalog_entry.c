@@ -51,3 +51,23 @@ void catalog_learn(const struct sql_catalog_view *view) {
         if (confirmed > entry->until) set_until(view, entry, confirmed);
     }
 }
+
+/* ---- table locks ----------------------------------------------------------------------------- */
+
+struct sql_catalog_unlocked *sql_catalog_view_unlocked(const struct sql_catalog_view *view,
+                                                       const struct sql_table *table) {
+    for (size_t i = view->used.count; i > 0; i--) {
+        struct sql_catalog_entry *entry = view->used.entries[i - 1];
+        if (entry->object == &table->object) return &entry->unlocked;
+    }
+    return NULL;
+}
+
+bool sql_catalog_view_reloaded(const struct sql_catalog_view *view, uint64_t id,
+                               hlc_timestamp moment) {
+    for (size_t i = 0; i < view->used.count; i++) {
+        const struct sql_catalog_entry *entry = view->used.entries[i];
+        if (entry->object->id == id && entry->from > moment) return true;
+    }
+    return false;
+}
