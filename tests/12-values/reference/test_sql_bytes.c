@@ -190,8 +190,9 @@ TEST("1", 0, very_ambiguous_groups_capture_what_they_did_in_release_0_3) {
         struct sql_error error;
         const struct sql_span *match;
         arena_init(&arena, 0);
-        assert_status(STATUS_OK, sql_regex_compile(&arena, slice_of_string(cases[i].pattern),
-                                                   SLICE_EMPTY, &regex, &error));
+        struct sql_regex_rules stored = {.answers = SQL_ANSWERS_0_12};
+        assert_status(STATUS_OK, sql_regex_compile_with(&arena, slice_of_string(cases[i].pattern),
+                                                        SLICE_EMPTY, stored, &regex, &error));
         assert_status(STATUS_OK,
                       sql_regex_find(regex, slice_of_string(cases[i].text), 0, &match, &error));
         assert_non_null(match);

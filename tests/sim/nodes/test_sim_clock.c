@@ -152,13 +152,19 @@ TEST("1", 0, a_range_that_strays_later_waits_for_a_moment_without_locks_too) {
     each_seed(2, stray_with_a_young_lock);
 }
 
+/* The transfer delays a new lock request, so the clients must not wait for each other: the one that
+ * still holds its lock has to be able to finish. */
 static void lock_all_the_time(struct sim_cluster *cluster) {
     struct sim_client clients[2];
     prepare_to_lock(cluster, clients);
     uint64_t node = move_the_clock(cluster), began_ns = sim_now_ns(cluster->sim);
     for (size_t turn = 0; sim_cluster_leader(cluster) == node; turn++) {
         assert_true(sim_now_ns(cluster->sim) - began_ns < 20 * NS_PER_S);
-        expect_ok(&clients[turn % 2], locks[turn % 2]);
+        enum sim_outcome previous = turn < 2 ? SIM_OK : sim_client_look(&clients[turn % 2]);
+        if (previous != SIM_RUNNING) {
+            assert_int_equal(SIM_OK, previous);
+            sim_client_start(&clients[turn % 2], 1, locks[turn % 2], 5 * NS_PER_S);
+        }
         sim_run(cluster->sim, 30 * NS_PER_MS);
     }
     assert_true(sim_now_ns(cluster->sim) - began_ns > 10 * NS_PER_S);
