@@ -19,7 +19,8 @@ def is_change(step):
 
 def spares_writers(step):
     """If it is a transaction by itself."""
-    return step.has("^(GRANT|COMMENT|CREATE.* INDEX|ALTER.* (ADD|SET NOT NULL))") and not step.has("REFERENCES")
+    return step.has("^(GRANT|COMMENT|CREATE.* INDEX|ALTER.* (ADD|SET NOT NULL))") and \
+        not step.has("REFERENCES|NOT VALID")
 
 
 def may_have_lost_lock(history, transaction):
@@ -117,12 +118,19 @@ def deadlocks_behind_waiter(d):
     return has_victim and len(running) > 2 and any(call.step.has("^LOCK") or call.step.is_change for call in running)
 
 
+def began_behind_table_lock(d):
+    """Above READ COMMITTED, PostgreSQL keeps the snapshot from before the wait, to which a rewritten table is empty."""
+    holders = [holder for holder in d.call.blockers.get(d.call.sent, ()) if holder.is_block and holder.has_committed]
+    return d.call.transaction.is_strict and d.call is d.call.transaction.calls[1] and any(
+        step.is_change or step.has(STRONG_LOCK) for holder in holders for step in holder.steps_until(d.call.sent))
+
+
 def gets_newer_snapshot(d):
-    """By a restart, or because its first lock moves the snapshot. The replay must then give Cairn's answer."""
+    """By a restart, or because a lock moves the snapshot. The replay must then give Cairn's answer."""
     beside = d.history.beside(d.call.transaction)
     has_reason = d.step.has(r"LATERAL|IN \(SELECT|SELECT sum| o ") or any(
         call.step.has("SET id =|^WITH gone") for call in beside)
-    return d.call.sent < d.round and has_reason and not d.is_replay
+    return d.call.sent < d.round and (has_reason or began_behind_table_lock(d)) and not d.is_replay
 
 
 def reader_passes_change(d):
@@ -182,6 +190,21 @@ def failed_build_is_undone(d):
                                        for name in re.findall(NEW_NAME, d.theirs.message))
 
 
+def failed_build_makes_no_key(d):
+    """PostgreSQL's invalid index makes its column a key, so an update of it conflicts with FOR KEY SHARE."""
+    tables = [re.search(r" ON (\w+)", call.step.text)[1] for call in d.postgres.history.calls
+              if call.step.has("UNIQUE INDEX CONCURRENTLY") and call.sqlstate]
+
+    def updates(step):
+        return any(step.has(f"UPDATE {table} SET") for table in tables)
+
+    def shares_key(step):
+        return step.has("FOR KEY SHARE") or ("parent" in tables and step.has("^(INSERT INTO|UPDATE) child"))
+
+    return (d.only_postgres_waits or d.step.has("SKIP LOCKED")) and (
+        (shares_key(d.step) and d.blocker_has(updates)) or (updates(d.step) and d.blocker_has(shares_key)))
+
+
 def grant_waits_at_commit(d):
     if d.step.has("^GRANT") and d.call.transaction.is_block:
         return d.only_postgres_waits and d.blocker_has(is_change)
@@ -193,10 +216,26 @@ def queues_behind_incompatible_change(d):
     return d.only_cairn_waits and any(step.is_change and not spares_writers(step) for step in changes)
 
 
+def takes_exclusive(transaction, step):
+    return step.has("REFERENCES|^REINDEX") or (transaction.is_block and step.has("^CREATE.* INDEX"))
+
+
 def change_takes_exclusive(d):
     return d.only_cairn_waits and any(
-        step.has("REFERENCES|^REINDEX") or (blocker.is_block and step.has("^CREATE.* INDEX"))
-        for blocker in d.blockers for step in blocker.steps_until(d.round))
+        takes_exclusive(blocker, step) for blocker in d.blockers for step in blocker.steps_until(d.round))
+
+
+def exclusive_closes_cycle(d):
+    """The change waits for a waiting session that PostgreSQL's does not wait for, and the cycle has a victim."""
+    def awaited(call):
+        return {blocker.session for blocker in call.blockers.get(d.round, ())}
+
+    running = d.history.running_in(d.round)
+    waiting = {call.step.session for call in running}
+    has_victim = any(call.state(d.round) == "40P01" for call in running)
+    return d.theirs == WAITS and has_victim and not d.is_replay and any(
+        takes_exclusive(call.transaction, call.step) and
+        (awaited(call) - awaited(d.postgres.history.calls[call.sent])) & waiting for call in running)
 
 
 def failed_statement_keeps_locks(d):
@@ -209,9 +248,14 @@ def finds_key_taken(step, answer):
     return step.locks_rows and (answer == "23505" or show_answer(answer) == "INSERT 0 0")
 
 
+def updates_by_trigger(history, step):
+    trigger = re.search(r"TRIGGER tally AFTER (\w+) ON (\w+)", " ".join(history.schedule.setup))
+    return bool(trigger) and step.has(f"{trigger[1]} (INTO |FROM )?{trigger[2]}")
+
+
 def taken_key_is_found_at_once(d):
     return d.only_postgres_waits and finds_key_taken(d.step, d.ours) and d.blocker_has(
-        lambda step: step.has("UPDATE .*SET|DELETE FROM parent"))
+        lambda step: step.has("UPDATE .*SET|DELETE FROM parent") or updates_by_trigger(d.history, step))
 
 
 def passes_lost_reservation(d):
@@ -226,6 +270,19 @@ def restart_locks_no_moved_row(d):
     return d.only_postgres_waits and any(
         not call.sqlstate and not call.answer.rows and other.step.has("SET id =")
         for call in waited for other in d.history.beside(call.transaction))
+
+
+def unmatched_row_is_not_locked(d):
+    """The blocker has waited for a row that then did not match. The replay checks its other locks."""
+    def has_let_go(call):
+        if call.step.has("^(UPDATE|DELETE|WITH)"):
+            return show_answer(call.answer) == "[]"
+        return call.step.has("n = 0.* FOR ") and any(
+            other.step.is_change and call.sent <= other.last_round <= call.ended for other in d.history.calls)
+
+    return (d.only_postgres_waits or d.step.has("SKIP LOCKED")) and not d.is_replay and any(
+        call.has_waited and call.ended <= d.round and has_let_go(call)
+        for blocker in d.blockers for call in blocker.calls)
 
 
 def write_locks_every_key(d):
@@ -257,6 +314,27 @@ def referenced_key_is_refused_at_once(d):
         step.has("(DELETE FROM|UPDATE) parent") for step in d.own_steps)
 
 
+def removed_child_is_in_snapshot(d):
+    removals = [call for call in d.history.beside(d.call.transaction) if call.transaction.has_committed and
+                call.step.has("DELETE FROM child|UPDATE child SET parent")]
+    return d.call.transaction.is_strict and d.ours == "23503" and "update or delete" in d.ours.message and \
+        bool(removals)
+
+
+def overtaken_request(d):
+    """The waiting request for a table lock behind which only PostgreSQL has queued the step, if any.
+
+    PostgreSQL's step then takes its snapshot later. Without that request, it must give Cairn's answer."""
+    ahead = {blocker.session for blocker in d.their_call.blockers.get(d.call.sent, ())}
+    for call in d.history.running_in(d.call.sent):
+        if call.step.session in ahead and (call.step.is_change or call.step.has(STRONG_LOCK)):
+            is_online = spares_writers(call.step) and not call.transaction.is_block
+            if is_online or d.history.endings.index(d.call) < d.history.endings.index(call):
+                return call
+    return None
+
+
+OVERTAKES = "a statement does not queue behind a waiting change or table lock"
 EARLY_CONSTRAINT = "writers must obey the constraints of a running online change"
 NEWER_SNAPSHOT = "a statement that has waited may get a newer snapshot"
 DIFFERENCES = {
@@ -281,18 +359,22 @@ DIFFERENCES = {
     "a schema change waits for row locks": change_waits_for_locks,
     "a schema change waits for other changes and strong locks": change_waits_for_other_change,
     "a failed index build leaves nothing": failed_build_is_undone,
+    "a failed index build does not make its column a key": failed_build_makes_no_key,
     "in a block, GRANT conflicts only at COMMIT": grant_waits_at_commit,
     "later writers queue behind an incompatible change": queues_behind_incompatible_change,
     "a new foreign key, REINDEX, or an index in a block takes EXCLUSIVE": change_takes_exclusive,
+    "a change that takes EXCLUSIVE can deadlock with a locking read": exclusive_closes_cycle,
     "a failed statement keeps its locks until ROLLBACK TO": failed_statement_keeps_locks,
     "a key is taken even while its row is being updated": taken_key_is_found_at_once,
     "a forced transfer loses the lock of an inserted key": passes_lost_reservation,
     "a restarted statement does not lock a row that has moved": restart_locks_no_moved_row,
+    "a row that no longer matches does not stay locked": unmatched_row_is_not_locked,
     "a write locks all its unique keys before it checks any": write_locks_every_key,
     "during a unique build, writers of one value wait for each other": duplicates_share_an_entry,
     "a deferred check locks the other table at the statement": deferred_check_locks_at_once,
     "an unchanged foreign key is not checked": unchanged_key_is_not_checked,
     "a referenced key is refused without a wait": referenced_key_is_refused_at_once,
+    "above READ COMMITTED, a child in the snapshot keeps its parent": removed_child_is_in_snapshot,
 }
 
 

@@ -79,15 +79,16 @@ def differing_tables(postgres, history, columns=None):
             if comparable(rows, columns) != comparable(postgres.history.contents[table], columns)]
 
 
-def follow(postgres, history):
-    """The first Difference in the rounds before any slow change, whose progress depends on the clock."""
+def follow(postgres, history, omitted=None):
+    """The first Difference in the rounds before any slow change, whose progress depends on the clock.
+    PostgreSQL does nothing in place of the `omitted` call."""
     for number, sent in enumerate(history.calls):
         if sent.step.is_slow:
             break
-        postgres.send(sent.step)
+        postgres.send(Step(sent.step.session, "SELECT") if sent is omitted else sent.step)
         for call in sorted(history.running_in(number), key=lambda call: call is not sent):
             theirs = postgres.history.calls[call.sent]
-            if comparable(call.state(number)) != comparable(theirs.state(number)):
+            if call is not omitted and comparable(call.state(number)) != comparable(theirs.state(number)):
                 return Difference(history, postgres, call, theirs, number, call.state(number), theirs.state(number))
     return None
 

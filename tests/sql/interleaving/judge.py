@@ -86,6 +86,8 @@ class ComparingJudge(Judge):
         self.postgres.begin(history.schedule, pace)
         first = comparison.follow(self.postgres, history)
         reason = first and allowed.reason_for(first)
+        if first and reason in (None, allowed.NEWER_SNAPSHOT) and self.is_due_to_queue(first, pace):
+            reason = allowed.OVERTAKES
         if not reason and (first or not any(call.step.is_slow for call in history.calls)):
             return self.conclude(history, first, reasons)
         reasons += [reason] if reason else []
@@ -96,6 +98,17 @@ class ComparingJudge(Judge):
         if second and not must_agree and (reason := allowed.reason_for(second)):
             return Verdict(None, [*reasons, reason], history, self.postgres.history)
         return self.conclude(history, second, reasons, comparison.FIRST_COLUMNS)
+
+    def is_due_to_queue(self, difference, pace):
+        """Whether the servers agree on this round if PostgreSQL does not get the request that the step overtook."""
+        request = allowed.overtaken_request(difference)
+        if not request:
+            return False
+        their_history = self.postgres.history
+        self.postgres.begin(difference.history.schedule, pace)
+        remaining = comparison.follow(self.postgres, difference.history, request)
+        self.postgres.history = their_history  # for the report
+        return not remaining or remaining.round > difference.round
 
     def conclude(self, history, difference, reasons, columns=None):
         finding = finding_of(difference) if difference else None
