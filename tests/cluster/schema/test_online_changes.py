@@ -1,6 +1,7 @@
 """Schema changes beside READ COMMITTED writers: whom they wait for, whom they spare, and why no index or constraint
 is wrong afterwards. Sessions a, b and c are on nodes 1, 2 and 3."""
 import signal
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -310,3 +311,40 @@ def a_grant_does_not_fail_a_copy_whose_trigger_writes_the_table():
         equal("COMMIT", loader.query("COMMIT").tag)
         granted.result()
         equal("3", admin.query("SELECT count(*) FROM log").value)
+
+
+@test
+def an_online_change_that_has_waited_for_another_change_pauses_nobody():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        for change in "alter table t add check (v > 0)", "create index on t (v)", "reindex index by_v":
+            play(cluster, sessions, change, [
+                "a: create index by_v on t (v)", "c: begin; update t set v = 11 where id = 1",
+                "a: begin; alter table t alter v set statistics 10", f"b: {change} -> waits for a",
+                "a: commit -> COMMIT", "b -> waits for c",
+                "a: update t set v = 21 where id = 2 -> UPDATE 1", "c: commit -> COMMIT", "b -> succeeds"])
+
+
+@test
+def the_first_rewrite_of_a_cluster_does_not_conflict_with_new_tables():
+    with Cluster() as cluster, ThreadPoolExecutor(6) as pool:
+        sql = cluster[1].connect()
+        sql.query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); CREATE TABLE log (n int)")
+        started, done = threading.Barrier(7, timeout=60), threading.Event()
+
+        def draw_ids(number):
+            with cluster.nodes[number % 3].connect() as other:
+                started.wait()
+                while not done.is_set():
+                    other.query(f"BEGIN; CREATE TABLE u{number} (n int); ROLLBACK")
+
+        creators = [pool.submit(draw_ids, number) for number in range(6)]
+        try:
+            started.wait()
+            sql.query("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO log VALUES (1)")
+            sql.query("ALTER TABLE t ADD r float8 DEFAULT random()")
+            equal("COMMIT", sql.query("COMMIT").tag)
+        finally:
+            done.set()
+        for creator in creators:
+            creator.result()
