@@ -11,21 +11,29 @@ enum {
 
 /* ---- the command ---------------------------------------------------------------------------- */
 
+/* What an evaluation yields besides the replies. A lane must not store it in the leader. */
+struct batch_result {
+    struct etcd_state state;
+    struct slice writes; /* only of a rehearsal */
+};
+
 /* Readers use the stored revision, so they need not wait for this latch. It keeps splits out. */
 static enum status batch_declare(struct evaluation *evaluation, struct error *error) {
     struct etcd_leader *leader = evaluation->command->context;
     if (!leader->starting_batch)
         return error_set(error, STATUS_INVALID, "only the leader starts a batch");
     leader->starting_batch = false;
+    evaluation->decoded = leader->batch; /* the requests are the command's until it is done */
     evaluation->stamps_nothing = true;
     declaration_add(evaluation, ETCD_SPAN, SPAN_WRITE);
     return STATUS_OK;
 }
 
-static enum status evaluate_requests(struct etcd_leader *leader, struct etcd_view *view,
-                                     uint64_t term) {
-    struct etcd_context context = {term, leader->options.node_id, leader->options.quota_bytes};
-    for (struct etcd_pending *pending = leader->batch; pending != NULL; pending = pending->next) {
+static enum status evaluate_requests(const struct evaluation *evaluation, struct etcd_view *view) {
+    const struct etcd_leader *leader = evaluation->command->context;
+    struct etcd_context context = {evaluation->term, leader->options.node_id,
+                                   leader->options.quota_bytes};
+    for (struct etcd_pending *pending = evaluation->decoded; pending; pending = pending->next) {
         struct etcd_outcome outcome = {0};
         buf_clear(&pending->reply);
         pending->evaluated = view->arena.used_bytes < BATCH_MAX_BYTES;
@@ -34,15 +42,15 @@ static enum status evaluate_requests(struct etcd_leader *leader, struct etcd_vie
         pending->succeeded = outcome.response != NULL;
         pending->grows = outcome.grows;
     }
-    leader->batch_state = view->state;
     return STATUS_OK;
 }
 
-static enum status build_writes(struct evaluation *evaluation, struct error *error) {
+static enum status build_writes(struct evaluation *evaluation, struct etcd_state *state,
+                                struct error *error) {
     struct etcd_view view;
     enum status status = etcd_view_open(&view, &evaluation->reader, error);
-    if (status == STATUS_OK)
-        status = evaluate_requests(evaluation->command->context, &view, evaluation->term);
+    if (status == STATUS_OK) status = evaluate_requests(evaluation, &view);
+    *state = view.state;
     if (status == STATUS_OK) etcd_view_flush(&view, evaluation->batch);
     etcd_view_close(&view);
     return status;
@@ -57,18 +65,22 @@ static bool batch_grows(const struct etcd_leader *leader) {
 
 /* The span is latched, so the result of a run on a lane is still valid back on the loop. */
 static enum status batch_evaluate(struct evaluation *evaluation, struct error *error) {
-    const struct slice *rehearsed = evaluation->rehearsed;
-    if (rehearsed != NULL)
-        TRY(write_batch_append_encoded(evaluation->batch, *rehearsed, error));
-    else
-        TRY(build_writes(evaluation, error));
-    if (evaluation->rehearsal) {
-        struct slice writes =
-            arena_dup_slice(evaluation->arena, write_batch_encoded(evaluation->batch));
-        evaluation->rehearsed = arena_dup(evaluation->arena, &writes, sizeof writes);
+    struct batch_result result = {0};
+    if (evaluation->rehearsed != NULL) {
+        result = *(const struct batch_result *)evaluation->rehearsed;
+        TRY(write_batch_append_encoded(evaluation->batch, result.writes, error));
+    } else {
+        TRY(build_writes(evaluation, &result.state, error));
     }
+    if (evaluation->rehearsal) {
+        result.writes = arena_dup_slice(evaluation->arena, write_batch_encoded(evaluation->batch));
+        evaluation->rehearsed = arena_dup(evaluation->arena, &result, sizeof result);
+        return STATUS_OK;
+    }
+    struct etcd_leader *leader = evaluation->command->context;
+    leader->batch_state = result.state;
     evaluation->needs_barrier = evaluation->batch->count == 0;
-    evaluation->makes_room = !batch_grows(evaluation->command->context);
+    evaluation->makes_room = !batch_grows(leader);
     return STATUS_OK;
 }
 
