@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "env.h"
 #include "mem.h"
 #include "metrics_internal.h"
 
@@ -74,6 +75,7 @@ void histogram_reset(struct histogram *histogram) {
 }
 
 void histogram_record(struct histogram *histogram, uint64_t value) {
+    assert(!env_is_on_lane());
     histogram->count++;
     histogram->sum += value;
     if (value < histogram->min) histogram->min = value;

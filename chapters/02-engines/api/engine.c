@@ -42,6 +42,7 @@ enum status engine_open_log(struct env *env, const struct engine_options *option
 }
 
 void engine_close(struct engine *engine) {
+    assert(!env_is_on_lane());
     if (engine != NULL) engine->ops->close(engine);
 }
 
@@ -49,27 +50,33 @@ const char *engine_kind_of(const struct engine *engine) { return engine->ops->ki
 
 enum status engine_write(struct engine *engine, const struct write_batch *batch,
                          struct error *error) {
+    assert(!env_is_on_lane()); /* worker threads may only read */
     return batch->count > 0 ? engine->ops->write(engine, batch, error) : STATUS_OK;
 }
 
 enum status engine_writable(struct engine *engine) {
+    assert(!env_is_on_lane());
     return engine->ops->writable == NULL ? STATUS_OK : engine->ops->writable(engine);
 }
 
 enum status engine_reserve_writable(struct engine *engine) {
+    assert(!env_is_on_lane());
     bool always = engine->ops->reserve_writable == NULL;
     return always ? STATUS_OK : engine->ops->reserve_writable(engine);
 }
 
 bool engine_wants_flush(struct engine *engine) {
+    assert(!env_is_on_lane());
     return engine->ops->wants_flush != NULL && engine->ops->wants_flush(engine);
 }
 
 enum status engine_sync(struct engine *engine, struct error *error) {
+    assert(!env_is_on_lane());
     return engine->ops->sync(engine, error);
 }
 
 void engine_flush_start(struct engine *engine, struct engine_flush_op *op) {
+    assert(!env_is_on_lane());
     op->engine = engine;
     op->next = NULL;
     op->status = STATUS_OK;
@@ -77,6 +84,7 @@ void engine_flush_start(struct engine *engine, struct engine_flush_op *op) {
 }
 
 enum status engine_flush(struct engine *engine, struct error *error) {
+    assert(!env_is_on_lane());
     return engine->ops->flush(engine, error);
 }
 
@@ -94,25 +102,35 @@ const struct error *engine_damage(const struct engine *engine) {
     return atomic_load(&engine->damage.published) ? &engine->damage.error : NULL;
 }
 
+static bool may_read_here(const struct engine_snapshot *snapshot, unsigned flags) {
+    return !env_is_on_lane() || (snapshot != NULL && !(flags & ENGINE_NO_WAIT));
+}
+
 enum status engine_get(struct engine *engine, const struct engine_snapshot *snapshot,
                        struct slice key, unsigned flags, struct buf *out, struct error *error) {
+    assert(may_read_here(snapshot, flags));
     return record_damage(engine, engine->ops->get(engine, snapshot, key, flags, out, error), error);
 }
 
 enum status engine_persisted_get(struct engine *engine, struct slice key, struct buf *out,
                                  struct error *error) {
+    assert(!env_is_on_lane());
     return engine->ops->persisted_get(engine, key, out, error);
 }
 
 struct engine_snapshot *engine_snapshot_new(struct engine *engine) {
+    assert(!env_is_on_lane());
     return engine->ops->snapshot_new(engine);
 }
 
 void engine_snapshot_release(struct engine *engine, struct engine_snapshot *snapshot) {
-    if (snapshot != NULL) engine->ops->snapshot_release(engine, snapshot);
+    if (snapshot == NULL) return;
+    assert(!env_is_on_lane());
+    engine->ops->snapshot_release(engine, snapshot);
 }
 
 enum status engine_checkpoint(struct engine *engine, const char *dir, struct error *error) {
+    assert(!env_is_on_lane());
     return engine->ops->checkpoint(engine, dir, error);
 }
 
@@ -121,6 +139,7 @@ void engine_compact(struct engine *engine, struct slice start, struct slice end)
 }
 
 uint64_t engine_size_estimate(struct engine *engine, struct slice start, struct slice end) {
+    assert(!env_is_on_lane());
     if (end.len > 0 && slice_compare(start, end) >= 0) return 0;
     return engine->ops->size_estimate(engine, start, end);
 }
@@ -148,6 +167,7 @@ struct engine_iterator *engine_iterator_new(struct engine *engine,
                                             const struct engine_iterator_options *options) {
     static const struct engine_iterator_options everything = {0};
     if (options == NULL) options = &everything;
+    assert(may_read_here(options->snapshot, options->flags));
     struct engine_iterator *it = engine->ops->iterator_new(engine, options);
     it->engine = engine;
     if (engine->seek_prefix && (options->flags & ENGINE_SAME_PREFIX) && options->upper.len == 0)
@@ -160,6 +180,7 @@ void engine_iterator_free(struct engine_iterator *it) {
 }
 
 bool engine_iterator_refresh(struct engine_iterator *it) {
+    assert(!env_is_on_lane());
     if (it->ops->refresh == NULL || !it->ops->refresh(it)) return false;
     it->valid = false;
     return true;

@@ -14,7 +14,8 @@ struct sim_ingest_counts sim_ingest_counts(void) {
 /* The part of the run below the first existing key in [its first key, its last key). */
 static struct slice cut_run(struct engine *engine, struct slice run) {
     struct slice rest = run, part = slice_of(run.data, 0);
-    struct engine_iterator *it = engine_iterator_new(engine, NULL);
+    struct engine_iterator *it =
+        engine->ops->iterator_new(engine, &(struct engine_iterator_options){0});
     struct write_op op;
     while (write_batch_next(&rest, &op)) {
         if (part.len == 0) engine_iterator_seek(it, op.key);
