@@ -25,6 +25,7 @@
 enum {
     HISTORY_ENTRIES = 1000,
     PASTE_BYTES = 2048, /* half of a terminal's buffer */
+    PASTE_GAP_MS = 20,  /* nobody types the next key sooner */
     RAW_BYTE = 0x10ff00 /* while a line is edited, RAW_BYTE + b stands for an undecodable byte b */
 };
 
@@ -49,6 +50,9 @@ static struct {
     pthread_t reader;
     volatile sig_atomic_t is_reading, was_interrupted, was_suspended;
     struct buf unread; /* bytes that are not yet decoded */
+    bool (*complete)(void *arg, struct terminal_completion *completion);
+    void *complete_arg;
+    bool is_pasting, has_shown_choices;
 } editor;
 
 /* ---- the terminal's mode, and signals -------------------------------------------------------- */
@@ -168,6 +172,10 @@ static int read_key(EditLine *edit_line, wchar_t *key) {
         len = 1;
     }
     buf_consume(unread, len > 0 ? len : 1);
+    if (*key != '\t') /* on_tab decides about a tab */
+        editor.is_pasting =
+            (editor.is_pasting || *key == '\n' || *key == '\r') && terminal_has_input();
+    editor.has_shown_choices &= *key == '\t';
     return editor.is_cancelled || editor.was_interrupted ? -1 : 1;
 }
 
@@ -275,6 +283,7 @@ void terminal_discard_input(void) {
     struct termios mode;
     char bytes[4096];
     buf_clear(&editor.unread);
+    editor.is_pasting = false;
     if (tcgetattr(STDIN_FILENO, &mode) != 0) return;
     struct termios timed = mode;
     timed.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
@@ -284,6 +293,52 @@ void terminal_discard_input(void) {
     while (read(STDIN_FILENO, bytes, sizeof(bytes)) > 0)
         continue;
     (void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+}
+
+/* ---- completion ------------------------------------------------------------------------------ */
+
+/* Further tabs do not count as input, because people press Tab twice. */
+static bool does_input_follow(void) {
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    for (size_t at = 0; at < UNREAD_BYTES_MAX; at++) {
+        if (at == editor.unread.len && (poll(&input, 1, PASTE_GAP_MS) <= 0 || !read_bytes(1)))
+            return false;
+        if (editor.unread.data[at] != '\t') break;
+    }
+    return true;
+}
+
+static unsigned char on_tab(EditLine *edit_line, int key) {
+    const LineInfo *line = el_line(edit_line);
+    struct terminal_completion result = {
+        .before = slice_of(line->buffer, (size_t)(line->cursor - line->buffer)),
+        .after = slice_of(line->cursor, (size_t)(line->lastchar - line->cursor))};
+    bool is_pasted = editor.is_pasting || does_input_follow();
+    editor.is_pasting = is_pasted && terminal_has_input();
+    if (is_pasted || !editor.complete(editor.complete_arg, &result))
+        buf_append_byte(&result.text, (uint8_t)key);
+    for (size_t at = result.before.len - result.replaced; at < result.before.len; at++)
+        if ((result.before.data[at] & 0xc0) != 0x80) el_deletestr(edit_line, 1); /* a character */
+    buf_append_byte(&result.text, '\0');
+    (void)el_insertstr(edit_line, (const char *)result.text.data);
+    if (result.choices.len > 0 && !editor.has_shown_choices) {
+        (void)fputs(result.after.len > 0 ? "\n\033[J" : "\n", editor.screen);
+        terminal_print(editor.screen, buf_slice(&result.choices));
+        el_set(edit_line, EL_REFRESH);
+        editor.has_shown_choices = true;
+    }
+    buf_deinit(&result.text);
+    buf_deinit(&result.choices);
+    return CC_REFRESH;
+}
+
+void terminal_use_completion(bool (*complete)(void *arg, struct terminal_completion *completion),
+                             void *arg) {
+    open_editor();
+    editor.complete = complete;
+    editor.complete_arg = arg;
+    el_set(editor.edit_line, EL_ADDFN, "complete", "Complete a word", on_tab);
+    el_set(editor.edit_line, EL_BIND, "^I", "complete", NULL);
 }
 
 /* ---- history --------------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* terminal.h - the line editor of every prompt, and output that cannot control a terminal.
  *
- * 1. A line consists of exactly the bytes that were typed, in any locale, tabs included. Bytes
- *    that are not UTF-8 are neither dropped nor converted; the SQL layer refuses them.
+ * 1. A line consists of exactly the bytes that were typed, in any locale. Bytes that are not UTF-8
+ *    are neither dropped nor converted; the SQL layer refuses them. A pasted tab stays a tab.
  * 2. Ctrl-C at an idle prompt is a key, so it does not reach make or a chapter's servers. During a
  *    command or a paste it is a signal, unless the program has called terminal_keep_ctrl_c.
  * 3. The terminal's mode is restored when the process exits or a signal ends it.
@@ -32,6 +32,18 @@ void terminal_keep_ctrl_c(bool (*is_quit)(const char *line));
 bool terminal_has_input(void);
 /* Discards that input, including the rest of a paste that is still arriving. */
 void terminal_discard_input(void);
+
+struct terminal_completion {
+    struct slice before, after; /* the line, split at the cursor */
+    /* The results, which start empty. */
+    size_t replaced; /* `text` replaces so many bytes at the end of `before` */
+    struct buf text;
+    struct buf choices; /* lines to show below the input */
+};
+/* Makes a typed Tab call `complete`, which returns false to insert the tab. A tab counts as pasted
+ * if other input follows it at once, or if it arrives together with an earlier line or tab. */
+void terminal_use_completion(bool (*complete)(void *arg, struct terminal_completion *completion),
+                             void *arg);
 
 /* Loads the history from a file, and appends each new entry to it. Several processes may share the
  * file. `path` is borrowed. */

@@ -63,8 +63,9 @@ enum status sql_client_query(struct sql_client *client, struct slice sql,
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
                                    const char *user, const char *database, bool is_direct,
                                    uint64_t timeout_ns);
-/* Runs the loop until a client that was just dialed is ready. The handler hears the server's
- * notices and parameters. Fails as sql_client_connect does; the caller then closes the client. */
+/* Runs the loop until a client that was just dialed, or whose query has timed out, is ready. The
+ * handler hears the server's notices and parameters. Fails as sql_client_connect does; the caller
+ * then closes the client. */
 enum status sql_client_await_startup(struct sql_client *client,
                                      const struct sql_client_handler *handler, void *arg,
                                      uint64_t timeout_ns, struct error *error) MUST_CHECK;

@@ -61,13 +61,32 @@ static void drop_table(struct cli_answer *answer) {
     answer->has_table = false;
 }
 
+static void append_table(struct cli_answer *answer) {
+    const struct cli_answer_style *style = &answer->style;
+    struct buf *out = &answer->text;
+    size_t width =
+        answer->max_width > 0 || style->title != NULL ? cli_table_width(&answer->table) : 0;
+    bool is_wide = answer->max_width > 0 && width > answer->max_width;
+    bool as_records = (answer->expanded || is_wide) && !style->is_plain;
+    if (answer->table.rows == 0 && style->if_empty != NULL) {
+        buf_printf(out, "%s\n", style->if_empty);
+        return;
+    }
+    if (style->title != NULL) {
+        size_t used = cli_text_width(slice_of_string(style->title));
+        int indent = as_records || used > width ? 0 : (int)(width - used) / 2;
+        buf_printf(out, "%*s%s\n", indent, "", style->title);
+    }
+    if (as_records)
+        cli_table_render_records(&answer->table, out);
+    else
+        cli_table_render(&answer->table, !style->is_plain, out);
+}
+
 static void on_complete(void *arg, struct slice tag) {
     struct cli_answer *answer = arg;
     if (answer->has_table) {
-        if (answer->expanded)
-            cli_table_render_records(&answer->table, &answer->text);
-        else
-            cli_table_render(&answer->table, true, &answer->text);
+        append_table(answer);
         drop_table(answer);
     } else {
         buf_append_slice(&answer->text, tag);

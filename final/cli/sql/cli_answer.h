@@ -7,6 +7,12 @@
 #include "cli_table.h"
 #include "sql_client.h"
 
+struct cli_answer_style {
+    const char *title;    /* centered above the table; may be NULL */
+    const char *if_empty; /* replaces a table without rows; may be NULL */
+    bool is_plain;        /* no row count, and never records */
+};
+
 /* All 0 at first. */
 struct cli_answer {
     struct buf text; /* taken, or cleared, by the owner whenever it likes */
@@ -14,6 +20,8 @@ struct cli_answer {
     bool has_table;   /* its rows are still coming */
     struct slice sql; /* the statement, for positions of errors */
     bool expanded;    /* show rows as records */
+    size_t max_width; /* unless 0, a wider table is shown as records too */
+    struct cli_answer_style style;
     /* For a terminal: appends a value in a form that is safe to show. NULL: values stay as they
      * are, even if they break the table. */
     void (*escape)(struct buf *out, struct slice text);

@@ -1,12 +1,75 @@
-/* cli_describe.c - \d, \dt and \l, as queries of pg_catalog. */
+/* cli_describe.c - \d and the listings, as queries of pg_catalog. */
 #include <ctype.h>
 
 #include "cli_prompt_internal.h"
 #include "mem.h"
-#include "terminal.h"
+#include "scan.h"
 
-/* Works whatever standard_conforming_strings says. */
-static void append_literal(struct buf *sql, struct slice text) {
+/* ---- listings -------------------------------------------------------------------------------- */
+
+struct listing {
+    const char *commands; /* each between blanks, without the suffixes S and + */
+    const char *noun;
+    const char *columns, *details; /* + adds the details */
+    const char *from;              /* ends with a WHERE clause */
+    const char *name;              /* the column that a pattern matches */
+    const char *is_visible;        /* on the search path; NULL: the objects have no schema */
+    const char *is_system;         /* listed only with a pattern or S */
+};
+
+#define IN_SYSTEM_SCHEMA "(nspname ~ '^pg_(catalog|toast)' OR nspname = 'information_schema')"
+#define RELATIONS(kinds, more_columns)                                                             \
+    "relations",                                                                                   \
+        "nspname \"Schema\", relname \"Name\", CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN "  \
+        "'view' "                                                                                  \
+        "WHEN 'm' THEN 'materialized view' WHEN 'i' THEN 'index' ELSE 'sequence' END \"Type\", "   \
+        "pg_get_userbyid(relowner) \"Owner\"" more_columns,                                        \
+        ", pg_size_pretty(pg_catalog.pg_table_size(c.oid)) \"Size\", "                             \
+        "obj_description(c.oid, 'pg_class') \"Description\"",                                      \
+        "pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "            \
+        "WHERE relkind IN (" kinds ")",                                                            \
+        "relname", "pg_table_is_visible(c.oid)", IN_SYSTEM_SCHEMA
+
+static const struct listing described = {" d ", RELATIONS("'r', 'v', 'm', 'S', 'i'", "")};
+
+static const struct listing listings[] = {
+    {" d ", RELATIONS("'r', 'v', 'm', 'S'", "")},
+    {" dt ", RELATIONS("'r'", "")},
+    {" dv ", RELATIONS("'v'", "")},
+    {" dm ", RELATIONS("'m'", "")},
+    {" ds ", RELATIONS("'S'", "")},
+    {" di ",
+     RELATIONS("'i'", ", (SELECT t.relname FROM pg_catalog.pg_index JOIN pg_catalog.pg_class t "
+                      "ON t.oid = indrelid WHERE indexrelid = c.oid) \"Table\"")},
+    {" df ", "functions",
+     "nspname \"Schema\", proname \"Name\", pg_get_function_result(p.oid) \"Result data type\", "
+     "pg_get_function_arguments(p.oid) \"Argument data types\", CASE prokind WHEN 'a' THEN 'agg' "
+     "WHEN 'w' THEN 'window' WHEN 'p' THEN 'proc' ELSE 'func' END \"Type\"",
+     ", pg_get_userbyid(proowner) \"Owner\", prosrc \"Source code\", "
+     "obj_description(p.oid, 'pg_proc') \"Description\"",
+     "pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace WHERE true",
+     "proname", "pg_function_is_visible(p.oid)", IN_SYSTEM_SCHEMA},
+    {" dn ", "schemas", "nspname \"Name\", pg_get_userbyid(nspowner) \"Owner\"",
+     ", pg_catalog.array_to_string(nspacl, ' ') \"Access privileges\", "
+     "obj_description(oid, 'pg_namespace') \"Description\"",
+     "pg_catalog.pg_namespace WHERE true", "nspname", NULL,
+     "(nspname ~ '^pg_' OR nspname = 'information_schema')"},
+    {" du dg ", "roles",
+     "rolname \"Role name\", pg_catalog.concat_ws(', ', CASE WHEN rolsuper THEN 'Superuser' END, "
+     "CASE WHEN NOT rolinherit THEN 'No inheritance' END, "
+     "CASE WHEN rolcreaterole THEN 'Create role' END, CASE WHEN rolcreatedb THEN 'Create DB' END, "
+     "CASE WHEN NOT rolcanlogin THEN 'Cannot login' END, "
+     "CASE WHEN rolreplication THEN 'Replication' END, CASE WHEN rolbypassrls THEN 'Bypass RLS' "
+     "END, "
+     "'Password valid until ' || rolvaliduntil) \"Attributes\", ARRAY(SELECT "
+     "pg_get_userbyid(roleid) FROM pg_catalog.pg_auth_members WHERE member = r.oid) \"Member of\"",
+     ", pg_catalog.shobj_description(oid, 'pg_authid') \"Description\"",
+     "pg_catalog.pg_roles r WHERE true", "rolname", NULL, "rolname ~ '^pg_'"},
+    {" l list ", "databases", "datname \"Name\", pg_get_userbyid(datdba) \"Owner\"",
+     ", pg_catalog.array_to_string(datacl, ' ') \"Access privileges\"",
+     "pg_catalog.pg_database WHERE true", "datname", NULL, "false"}};
+
+void prompt_append_literal(struct buf *sql, struct slice text) {
     buf_append_string(sql, "E'");
     for (size_t i = 0; i < text.len; i++) {
         if (text.data[i] == '\'' || text.data[i] == '\\') buf_append_byte(sql, text.data[i]);
@@ -15,111 +78,178 @@ static void append_literal(struct buf *sql, struct slice text) {
     buf_append_byte(sql, '\'');
 }
 
-/* Appends a condition for one of psql's patterns: * and ? are wildcards, letters outside double
- * quotes are folded to lower case, and a dot ends the schema. `schema` may be NULL. */
-static void append_match(struct buf *sql, struct slice pattern, const char *schema,
-                         const char *name) {
-    struct buf like = BUF_INIT;
+/* Takes one of psql's patterns up to its next dot, as a regular expression. Outside double quotes,
+ * * and ? are wildcards, and letters are folded to lower case. Returns whether a dot follows. */
+static bool take_regex(struct slice *pattern, struct buf *regex) {
     bool is_quoted = false;
-    for (size_t i = 0; i < pattern.len; i++) {
-        uint8_t c = pattern.data[i];
-        if (c == '"') {
+    buf_clear(regex);
+    buf_append_string(regex, "^(");
+    for (uint8_t c; (c = scan_peek(*pattern)) != 0 && (c != '.' || is_quoted);) {
+        *pattern = slice_from(*pattern, 1);
+        if (c == '"' && !(is_quoted && scan_take(pattern, '"'))) {
             is_quoted = !is_quoted;
-            if (is_quoted && i > 0 && pattern.data[i - 1] == '"') buf_append_byte(&like, c);
-        } else if (c == '.' && !is_quoted && schema != NULL) {
-            buf_printf(sql, " AND %s LIKE ", schema);
-            append_literal(sql, buf_slice(&like));
-            buf_clear(&like);
         } else if ((c == '*' || c == '?') && !is_quoted) {
-            buf_append_byte(&like, c == '*' ? '%' : '_');
+            buf_append_string(regex, c == '*' ? ".*" : ".");
         } else {
-            if (c == '%' || c == '_' || c == '\\') buf_append_byte(&like, '\\');
-            buf_append_byte(&like, is_quoted || c >= 0x80 ? c : (uint8_t)tolower(c));
+            if (strchr(is_quoted ? "|*+?()[]{}.^$\\" : "$", c)) buf_append_byte(regex, '\\');
+            buf_append_byte(regex, is_quoted || c >= 0x80 ? c : (uint8_t)tolower(c));
         }
     }
-    buf_printf(sql, " AND %s LIKE ", name);
-    append_literal(sql, like.len > 0 ? buf_slice(&like) : SLICE_LITERAL("%"));
-    buf_deinit(&like);
+    buf_append_string(regex, regex->len > 2 ? ")$" : ")");
+    return scan_take(pattern, '.');
 }
 
-/* `kinds` is a list of values of pg_class.relkind. */
-static bool list_relations(struct prompt *prompt, const char *kinds, struct slice pattern) {
+/* Appends the query from FROM on. False, after a message, if the pattern has too many parts. */
+static bool append_source(struct prompt *prompt, struct buf *sql, const struct listing *listing,
+                          struct slice pattern, bool with_system) {
+    const char *const parts[] = {listing->name, "nspname", "current_database()"};
+    struct buf regex = BUF_INIT;
+    size_t dots = 0;
+    for (struct slice rest = pattern; take_regex(&rest, &regex);)
+        dots++;
+    bool is_valid = dots < (listing->is_visible != NULL ? ARRAY_LEN(parts) : 1);
+    if (!is_valid) prompt_report(prompt, "too many dots in %.*s", (int)pattern.len, pattern.data);
+    buf_printf(sql, " FROM %s", listing->from);
+    if (pattern.len == 0 && !with_system) buf_printf(sql, " AND NOT %s", listing->is_system);
+    if (dots == 0 && listing->is_visible != NULL) buf_printf(sql, " AND %s", listing->is_visible);
+    for (size_t i = 0; is_valid && i <= dots; i++) {
+        (void)take_regex(&pattern, &regex);
+        buf_printf(sql, " AND %s ~ ", parts[dots - i]);
+        prompt_append_literal(sql, buf_slice(&regex));
+    }
+    buf_printf(sql, " ORDER BY %s%s, 1", listing->is_visible != NULL ? "nspname, " : "",
+               listing->name);
+    buf_deinit(&regex);
+    return is_valid;
+}
+
+static bool list(struct prompt *prompt, const struct listing *listing, struct slice pattern,
+                 bool with_system, bool with_details) {
     struct buf sql = BUF_INIT;
-    buf_printf(&sql,
-               "SELECT nspname AS schema, relname AS name, CASE relkind WHEN 'r' THEN 'table' "
-               "WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' ELSE 'sequence' END AS type "
-               "FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
-               "WHERE relkind IN (%s) AND nspname NOT IN ('pg_catalog', 'information_schema')",
-               kinds);
-    append_match(&sql, pattern, "nspname", "relname");
-    buf_append_string(&sql, " ORDER BY 1, 2");
-    bool succeeded = prompt_query(prompt, buf_slice(&sql));
+    char title[32], if_empty[128];
+    (void)snprintf(title, sizeof(title), "List of %s", listing->noun);
+    (void)snprintf(if_empty, sizeof(if_empty), "Did not find any %s%s.", listing->noun,
+                   pattern.len > 0 ? " that match" : "");
+    buf_printf(&sql, "SELECT %s%s", listing->columns, with_details ? listing->details : "");
+    bool succeeded = append_source(prompt, &sql, listing, pattern, with_system) &&
+                     prompt_query_styled(prompt, buf_slice(&sql),
+                                         (struct cli_answer_style){title, if_empty, false});
     buf_deinit(&sql);
     return succeeded;
 }
 
-bool prompt_list_tables(struct prompt *prompt, struct slice pattern) {
-    return list_relations(prompt, "'r'", pattern);
-}
+/* ---- descriptions ---------------------------------------------------------------------------- */
 
-bool prompt_list_databases(struct prompt *prompt, struct slice pattern) {
-    struct buf sql = BUF_INIT;
-    buf_append_string(&sql, "SELECT datname AS name, pg_catalog.pg_get_userbyid(datdba) AS owner "
-                            "FROM pg_catalog.pg_database WHERE true");
-    append_match(&sql, pattern, NULL, "datname");
-    buf_append_string(&sql, " ORDER BY 1");
-    bool succeeded = prompt_query(prompt, buf_slice(&sql));
-    buf_deinit(&sql);
-    return succeeded;
-}
+#define COLUMNS(more)                                                                              \
+    "SELECT attname \"Column\", format_type(atttypid, atttypmod) \"Type\", "                       \
+    "CASE WHEN attnotnull THEN 'not null' END \"Nullable\", CASE WHEN attidentity = 'a' THEN "     \
+    "'generated always as identity' WHEN attidentity = 'd' THEN 'generated by default as "         \
+    "identity' "                                                                                   \
+    "WHEN attgenerated <> '' THEN 'generated always as (' || pg_get_expr(adbin, adrelid, true) "   \
+    "|| "                                                                                          \
+    "') stored' ELSE pg_get_expr(adbin, adrelid, true) END \"Default\"" more                       \
+    " FROM pg_catalog.pg_attribute LEFT JOIN pg_catalog.pg_attrdef ON adrelid = attrelid AND "     \
+    "adnum = attnum WHERE attnum > 0 AND NOT attisdropped AND attrelid",                           \
+        "attnum"
+#define CONSTRAINTS(prefix, condition)                                                             \
+    "SELECT '    ' || " prefix " || conname || '\" ' || pg_get_constraintdef(oid, true) "          \
+    "FROM pg_catalog.pg_constraint WHERE " condition,                                              \
+        "conname"
 
 /* The parts of a description. The relation's OID completes each query. */
-static const struct {
+static const struct section {
+    const char *kinds; /* values of pg_class.relkind */
+    enum { ALWAYS, BRIEF, DETAILED } when;
     const char *heading; /* of a list; NULL: a table */
     const char *query, *order;
 } sections[] = {
-    {NULL,
-     "SELECT attname AS column, pg_catalog.format_type(atttypid, atttypmod) AS type, "
-     "CASE WHEN attnotnull THEN 'not null' END AS nullable, "
-     "CASE WHEN attidentity <> '' THEN 'generated as identity' WHEN attgenerated <> '' "
-     "THEN 'generated always as (' || pg_catalog.pg_get_expr(adbin, adrelid) || ') stored' "
-     "ELSE pg_catalog.pg_get_expr(adbin, adrelid) END AS default FROM pg_catalog.pg_attribute "
-     "LEFT JOIN pg_catalog.pg_attrdef ON adrelid = attrelid AND adnum = attnum "
-     "WHERE attnum > 0 AND NOT attisdropped AND attrelid",
-     "attnum"},
-    {"Indexes:",
-     "SELECT '    ' || pg_catalog.pg_get_indexdef(indexrelid) FROM pg_catalog.pg_index "
-     "WHERE indrelid",
-     "indisprimary DESC, 1"},
-    {"Constraints:",
-     "SELECT '    ' || conname || ' ' || pg_catalog.pg_get_constraintdef(oid) "
-     "FROM pg_catalog.pg_constraint WHERE conrelid",
-     "1"}};
+    {"rvmi", BRIEF, NULL, COLUMNS("")},
+    {"rvmi", DETAILED, NULL,
+     COLUMNS(", pg_catalog.col_description(attrelid, attnum) \"Description\"")},
+    {"S", ALWAYS, NULL,
+     "SELECT format_type(seqtypid, NULL) \"Type\", seqstart \"Start\", seqmin \"Minimum\", "
+     "seqmax \"Maximum\", seqincrement \"Increment\", CASE WHEN seqcycle THEN 'yes' ELSE 'no' END "
+     "\"Cycles?\", seqcache \"Cache\" FROM pg_catalog.pg_sequence WHERE seqrelid",
+     "1"},
+    {"i", ALWAYS, "Definition:",
+     "SELECT '    ' || pg_get_indexdef(oid) FROM pg_catalog.pg_class WHERE oid", "1"},
+    {"rm", ALWAYS, "Indexes:",
+     "SELECT '    \"' || relname || '\" ' || CASE WHEN indisprimary THEN 'PRIMARY KEY, ' "
+     "WHEN EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE conindid = c.oid AND contype = 'u') "
+     "THEN 'UNIQUE CONSTRAINT, ' WHEN indisunique THEN 'UNIQUE, ' ELSE '' END || "
+     "substring(pg_get_indexdef(c.oid, 0, true) FROM ' USING (.*)') || "
+     "CASE WHEN indisvalid THEN '' ELSE ' INVALID' END "
+     "FROM pg_catalog.pg_index JOIN pg_catalog.pg_class c ON c.oid = indexrelid WHERE indrelid",
+     "indisprimary DESC, relname"},
+    {"r", ALWAYS, "Check constraints:", CONSTRAINTS("'\"'", "contype = 'c' AND conrelid")},
+    {"r", ALWAYS, "Foreign-key constraints:", CONSTRAINTS("'\"'", "contype = 'f' AND conrelid")},
+    {"r", ALWAYS, "Referenced by:",
+     CONSTRAINTS("'TABLE \"' || conrelid::regclass || '\" CONSTRAINT \"'", "confrelid")},
+    {"rv", ALWAYS, "Triggers:",
+     "SELECT '    ' || substring(pg_get_triggerdef(oid, true) FROM ' TRIGGER (.*)') || "
+     "CASE WHEN tgenabled = 'D' THEN ' (disabled)' ELSE '' END "
+     "FROM pg_catalog.pg_trigger WHERE NOT tgisinternal AND tgrelid",
+     "tgname"},
+    {"vm", DETAILED, "View definition:",
+     "SELECT pg_get_viewdef(oid, true) FROM pg_catalog.pg_class WHERE oid", "1"}};
 
-bool prompt_describe(struct prompt *prompt, struct slice name) {
-    if (name.len == 0) return list_relations(prompt, "'r', 'v', 'm', 'S'", name);
-    struct buf sql = BUF_INIT, oid = BUF_INIT, lines = BUF_INIT;
-    /* Unlike a cast, to_regclass does not fail an open transaction if the name is unknown. */
-    buf_append_string(&sql, "SELECT pg_catalog.to_regclass(");
-    append_literal(&sql, name);
-    buf_append_string(&sql, ")::oid");
-    bool succeeded = prompt_fetch(prompt, buf_slice(&sql), &oid);
-    if (succeeded && oid.len <= 1) {
-        prompt_report(prompt, "relation %.*s does not exist", (int)name.len, name.data);
-        succeeded = false;
-    }
-    for (size_t i = 0; succeeded && i < ARRAY_LEN(sections); i++) {
+static bool describe_one(struct prompt *prompt, char kind, const char *oid, bool with_details) {
+    struct buf sql = BUF_INIT, lines = BUF_INIT;
+    buf_printf(&sql,
+               "SELECT pg_catalog.format('%%s \"%%s.%%s\"', upper(left(\"Type\", 1)) || "
+               "substr(\"Type\", 2), "
+               "\"Schema\", \"Name\") FROM (SELECT %s FROM %s AND c.oid = %s) r",
+               described.columns, described.from, oid);
+    bool succeeded = prompt_fetch(prompt, buf_slice(&sql), &lines);
+    char *title = mem_printf("%.*s", (int)lines.len - 1, lines.len > 0 ? (char *)lines.data : "");
+    for (const struct section *at = sections; succeeded && at < sections + ARRAY_LEN(sections);
+         at++) {
+        if (strchr(at->kinds, kind) == NULL || at->when == (with_details ? BRIEF : DETAILED))
+            continue;
         buf_clear(&sql);
         buf_clear(&lines);
-        buf_printf(&sql, "%s = %.*s ORDER BY %s", sections[i].query, (int)oid.len, oid.data,
-                   sections[i].order);
-        succeeded = sections[i].heading == NULL ? prompt_query(prompt, buf_slice(&sql))
-                                                : prompt_fetch(prompt, buf_slice(&sql), &lines);
-        if (lines.len > 0) puts(sections[i].heading);
+        buf_printf(&sql, "%s = %s ORDER BY %s", at->query, oid, at->order);
+        struct cli_answer_style style = {.title = title, .is_plain = true};
+        succeeded = at->heading == NULL ? prompt_query_styled(prompt, buf_slice(&sql), style)
+                                        : prompt_fetch(prompt, buf_slice(&sql), &lines);
+        if (lines.len > 0) puts(at->heading);
         terminal_print(stdout, buf_slice(&lines));
     }
+    mem_free(title);
     buf_deinit(&sql);
-    buf_deinit(&oid);
     buf_deinit(&lines);
     return succeeded;
+}
+
+static bool describe(struct prompt *prompt, struct slice pattern, bool with_details) {
+    struct buf sql = BUF_INIT, found = BUF_INIT; /* lines such as r16384 */
+    buf_append_string(&sql, "SELECT pg_catalog.concat(relkind, c.oid)");
+    bool succeeded = append_source(prompt, &sql, &described, pattern, true) &&
+                     prompt_fetch(prompt, buf_slice(&sql), &found);
+    if (succeeded && found.len == 0) {
+        prompt_report(prompt, "did not find any relation named %.*s", (int)pattern.len,
+                      pattern.data);
+        succeeded = false;
+    }
+    buf_append_byte(&found, '\0');
+    char *rest = (char *)found.data;
+    for (char *line; succeeded && *(line = strsep(&rest, "\n")) != '\0';)
+        succeeded = describe_one(prompt, line[0], line + 1, with_details) && putchar('\n') != EOF;
+    buf_deinit(&sql);
+    buf_deinit(&found);
+    return succeeded;
+}
+
+enum outcome prompt_describe(struct prompt *prompt, const char *command, struct slice pattern) {
+    char padded[16];
+    size_t len = strcspn(command, "S+");
+    bool with_system = strchr(command, 'S') != NULL, with_details = strchr(command, '+') != NULL;
+    if (len + with_system + with_details != strlen(command)) return DISPLAY_ONLY;
+    if (len == 1 && *command == 'd' && pattern.len > 0)
+        return describe(prompt, pattern, with_details) ? OBEYED : FAILED;
+    (void)snprintf(padded, sizeof(padded), " %.*s ", (int)len, command);
+    for (size_t i = 0; i < ARRAY_LEN(listings); i++)
+        if (strstr(listings[i].commands, padded) != NULL)
+            return list(prompt, &listings[i], pattern, with_system, with_details) ? OBEYED : FAILED;
+    return DISPLAY_ONLY;
 }

@@ -26,9 +26,9 @@ static bool is_background_job(void) {
     return foreground > 0 && foreground != getpgrp();
 }
 
-static int terminal_columns(void) {
+int cli_terminal_columns(int fd) {
     struct winsize size = {0};
-    return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+    return ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
 }
 
 static void redraw(void) {
@@ -42,7 +42,7 @@ static void redraw(void) {
                    (unsigned)((now_ns - progress.started_ns) / NS_PER_S), progress.activity);
     (void)fflush(stdout);
     /* A line that wraps could not be erased. */
-    (void)fprintf(stderr, "\033[K%.*s\r", terminal_columns() - 1, line);
+    (void)fprintf(stderr, "\033[K%.*s\r", cli_terminal_columns(STDERR_FILENO) - 1, line);
 }
 
 static void on_timer(void *arg) {

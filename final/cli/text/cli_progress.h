@@ -16,6 +16,9 @@ void cli_progress_set(const char *format, ...) PRINTF_LIKE(1, 2);
 void cli_progress_hide(void);
 void cli_progress_end(void);
 
+/* The width of the terminal at `fd`, or 80 if it is unknown. */
+int cli_terminal_columns(int fd);
+
 /* Runs the loop for that long. */
 void cli_pause(struct env *env, uint64_t duration_ns);
 /* Like cli_pause, but returns early if a callback sets `*done` and stops the loop. */

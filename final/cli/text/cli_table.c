@@ -128,13 +128,28 @@ static void render_rule(struct buf *out, const size_t *widths, size_t columns) {
     buf_append_byte(out, '\n');
 }
 
-void cli_table_render(const struct cli_table *table, bool footer, struct buf *out) {
-    size_t *widths = mem_zalloc(table->columns * sizeof *widths);
+/* Returns the number of cells. */
+static size_t measure_columns(const struct cli_table *table, size_t *widths) {
     size_t count = 0;
     for (struct reader in = reader_of(buf_slice(&table->cells)); in.len > 0; count++) {
         size_t width = cell_width(table, next_cell(&in));
         if (width > widths[count % table->columns]) widths[count % table->columns] = width;
     }
+    return count;
+}
+
+size_t cli_table_width(const struct cli_table *table) {
+    size_t *widths = mem_zalloc(table->columns * sizeof *widths), total = 0;
+    (void)measure_columns(table, widths);
+    for (size_t c = 0; c < table->columns; c++)
+        total += widths[c] + (c == 0 ? 2 : 3);
+    mem_free(widths);
+    return total;
+}
+
+void cli_table_render(const struct cli_table *table, bool footer, struct buf *out) {
+    size_t *widths = mem_zalloc(table->columns * sizeof *widths);
+    size_t count = measure_columns(table, widths);
     struct slice *cells = mem_zalloc(table->columns * sizeof *cells);
     for (struct reader in = reader_of(buf_slice(&table->cells)); in.len > 0;) {
         bool header = in.len == table->cells.len;

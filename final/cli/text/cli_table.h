@@ -25,6 +25,8 @@ void cli_table_add_null(struct cli_table *table);
 void cli_table_printf(struct cli_table *table, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Appends " a | b\n---+---\n 1 | 2\n"; footer adds "(1 row)\n". */
 void cli_table_render(const struct cli_table *table, bool footer, struct buf *out);
+/* Of the lines that cli_table_render appends. */
+size_t cli_table_width(const struct cli_table *table);
 /* Appends each row as "-[ RECORD 1 ]\na | 1\nb | 2\n". */
 void cli_table_render_records(const struct cli_table *table, struct buf *out);
 /* Columns on a terminal: code points, wide ones counted twice. */

@@ -243,12 +243,12 @@ def describe_takes_any_name_and_shows_indexes_and_constraints():
     sql("-c", """CREATE SCHEMA shop; CREATE TABLE shop."Big Sale" (cents int CHECK (cents > 0));
                  CREATE TABLE Stones (id serial PRIMARY KEY, name text); CREATE INDEX by_name ON stones (name);
                  CREATE VIEW stones_seen AS SELECT 1 AS one""")
-    within(sql("-c", '\\d Shop."Big Sale";')[1].decode(), "cents", "CHECK ((cents > 0))")
-    within(sql("-c", "\\d Stones; -- why")[1].decode(), "nextval", "not null", "INDEX by_name", "PRIMARY KEY (id)")
+    within(sql("-c", '\\d Shop."Big Sale";')[1].decode(), "cents", "CHECK (cents > 0)")
+    within(sql("-c", "\\d Stones; -- why")[1].decode(), "nextval", "not null", "by_name", "PRIMARY KEY, btree (id)")
     equal(1, sql("-c", "\\d stones'); DROP TABLE stones; --")[0])
     for command, names in (("\\dt Sto*", ["stones"]), ("\\dt shop.*", ["Big Sale"]),
-                           ('\\dt "Big"?"Sale"', ["Big Sale"]), ("\\dt st_nes", [])):
-        equal(names, [row.split("|")[1].strip() for row in sql("-c", command)[1].decode().splitlines()[2:-1]], command)
+                           ('\\dt *."Big"?"Sale"', ["Big Sale"]), ("\\dt st_nes", [])):
+        equal(names, [row.split("|")[1].strip() for row in sql("-c", command)[1].decode().splitlines()[3:-1]], command)
     within(sql("-c", "\\d")[1].decode(), "stones_seen", "sequence")
     equal(b"Expanded display is on.\n-[ RECORD 1 ]-\na    | 1\nlong | x\n",
           sql("-c", "\\x", "-c", "SELECT 1 AS a, 'x' AS long")[1])

@@ -59,6 +59,9 @@ def the_command_line_logs_in_with_a_password():
     ada = functools.partial(shared().cairn, "--user=ada", CAIRN_PASSWORD="secret-ada")
     within(ada("sql", "-c", "SELECT current_user"), " ada")
     within(ada("sql", "--user=u0", "-c", "SELECT 1", status=1), "password authentication failed")
+    suggestion = ada("sql", "-c", "\\dp", status=1).splitlines()[-1]
+    equal((False, "ada\n"), ("client.ada" in suggestion,
+                             run("sh", "-c", f"{suggestion} -XAtc 'SELECT user'", PGPASSWORD="secret-ada")))
     ada("kv", "get", "missing", status=1)
     within(ada("kv", "put", "k", "v", status=3), "permission denied")
     within(ada("status", status=1), "administrator's certificate")

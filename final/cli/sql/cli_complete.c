@@ -1,0 +1,282 @@
+/* cli_complete.c - Tab completion. The word before the one at the cursor decides what is offered.
+ * Candidates are lines of a buffer, which are then compared without case and double quotes. */
+#include <ctype.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "cli_progress.h"
+#include "cli_prompt_internal.h"
+#include "mem.h"
+#include "scan.h"
+#include "sql_keywords.h"
+
+enum { CHOICES_MAX = 200 };
+enum source { NO_NAMES, RELATIONS, COLUMNS, SCHEMAS, FUNCTIONS, ROLES, DATABASES };
+
+static const struct rule {
+    const char *after; /* words; ; is the start of a statement */
+    enum source source;
+    const char *keywords;
+    const char *kinds; /* of relations, as in pg_class.relkind */
+} rules[] = {
+    {";", NO_NAMES,
+     "alter analyze begin comment commit copy create deallocate declare delete drop execute "
+     "explain "
+     "fetch grant insert listen lock notify prepare refresh reindex release reset revoke rollback "
+     "savepoint select set show table truncate update values with",
+     ""},
+    {"explain", NO_NAMES, "analyze delete insert select update verbose with", ""},
+    {"create alter drop", NO_NAMES,
+     "column constraint database domain function index materialized role schema sequence table "
+     "temporary trigger type unique user view",
+     ""},
+    {"insert", NO_NAMES, "into", ""},
+    {"delete", NO_NAMES, "from", ""},
+    {"order group", NO_NAMES, "by", ""},
+    {"from join", RELATIONS, "", "rvm"},
+    {"into update table truncate copy references \\copy \\dt", RELATIONS, "", "r"},
+    {"view \\dv \\dm", RELATIONS, "", "vm"},
+    {"index \\di", RELATIONS, "", "i"},
+    {"sequence \\ds", RELATIONS, "", "S"},
+    {"\\d", RELATIONS, "", "rvmiS"},
+    {"schema \\dn", SCHEMAS, "", ""},
+    {"function \\df", FUNCTIONS, "", ""},
+    {"role user \\du", ROLES, "", ""},
+    {"database \\c \\connect \\l", DATABASES, "", ""},
+    {"\\x \\timing", NO_NAMES, "auto off on", ""},
+    {"on", COLUMNS, "conflict", "rm"},
+    {"select distinct where having and or not by set returning column ( , = < >", COLUMNS, "", ""},
+    {NULL, COLUMNS,
+     "add alter and desc drop from group having join left limit order rename returning select set "
+     "values where",
+     ""}};
+
+#define SPELLING(name, spelling, class, label) spelling " "
+static const char all_keywords[] = SQL_KEYWORD_LIST(SPELLING);
+
+/* ---- words ----------------------------------------------------------------------------------- */
+
+/* Takes the name, with its qualifier, or the backslash command at the end of `text`. */
+static struct slice take_last_name(struct slice *text, bool is_quoted) {
+    struct slice whole = *text;
+    for (; text->len > 0; text->len--) {
+        uint8_t c = text->data[text->len - 1];
+        if (!is_quoted && !isalnum(c) && c < 0x80 && strchr("_$.\"", c) == NULL) break;
+        is_quoted ^= c == '"';
+    }
+    if (text->len > 0 && text->data[text->len - 1] == '\\') text->len--;
+    return slice_from(whole, text->len);
+}
+
+/* Likewise, but skips blanks and the suffix of \d+, and takes any other character alone. */
+static struct slice take_last_token(struct slice *text) {
+    while (text->len > 0 &&
+           (is_blank(text->data[text->len - 1]) || text->data[text->len - 1] == '+'))
+        text->len--;
+    struct slice name = take_last_name(text, false);
+    return name.len > 0 || text->len == 0 ? name : slice_of(text->data + --text->len, 1);
+}
+
+static bool is_listed(struct slice word, const char *list) {
+    for (size_t len; *list != '\0'; list += len + (list[len] == ' ')) {
+        len = strcspn(list, " ");
+        if (len == word.len && strncasecmp(list, (const char *)word.data, len) == 0) return true;
+    }
+    return false;
+}
+
+static bool matches(const char *candidate, struct slice word) {
+    for (size_t i = 0; i < word.len; i++) {
+        if (word.data[i] == '"') continue;
+        candidate += strspn(candidate, "\"");
+        if (tolower((uint8_t)*candidate++) != tolower(word.data[i])) return false;
+    }
+    return true;
+}
+
+/* ---- candidates ------------------------------------------------------------------------------ */
+
+/* As in psql, a keyword gets the case of the letters that were typed. */
+static void add_words(struct buf *found, const char *list, struct slice word) {
+    bool is_upper = word.len == 0 || isupper(word.data[0]);
+    for (size_t len; *list != '\0'; list += len + (list[len] != '\0')) {
+        len = strcspn(list, " \n");
+        if (len == 0 || !matches(list, word) || scan_peek(word) == '"') continue;
+        for (size_t i = 0; i < len; i++)
+            buf_append_byte(found, (uint8_t)(is_upper ? toupper(list[i]) : list[i]));
+        buf_append_byte(found, '\n');
+    }
+}
+
+static void add_files(struct buf *found, struct slice word) {
+    char *pattern = mem_printf("%.*s*", (int)word.len, word.data);
+    glob_t files = {0};
+    (void)glob(pattern, GLOB_MARK | GLOB_TILDE, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        buf_printf(found, "%s\n", files.gl_pathv[i]);
+    globfree(&files);
+    mem_free(pattern);
+}
+
+/* The columns of the tables that `text` names, or of all visible tables if it names none. After a
+ * qualifier, only those of the table with that name or alias. */
+static void append_column_query(struct buf *sql, struct slice text, struct slice word) {
+    struct slice qualifier = word, next = SLICE_EMPTY;
+    while (qualifier.len > 0 && qualifier.data[--qualifier.len] != '.')
+        continue;
+    buf_append_string(sql,
+                      "(WITH named AS (SELECT oid FROM pg_catalog.pg_class WHERE relkind IN "
+                      "('r', 'v', 'm') AND lower(relname::text) IN (SELECT lower(regexp_replace(w, "
+                      "'.*[.]|\"', '', 'g')) FROM pg_catalog.unnest(ARRAY[");
+    prompt_append_literal(sql, qualifier);
+    for (struct slice token; (token = take_last_token(&text)).len > 0;) {
+        if (is_listed(token, "as")) continue;
+        if (qualifier.len == 0 || slice_equal(next, qualifier)) {
+            buf_append_byte(sql, ',');
+            prompt_append_literal(sql, token);
+        }
+        next = token;
+    }
+    buf_append_string(sql, "]) w)) SELECT ");
+    prompt_append_literal(sql, slice_of(word.data, qualifier.len + (qualifier.len > 0)));
+    buf_append_string(
+        sql, " || pg_catalog.quote_ident(attname) FROM pg_catalog.pg_attribute JOIN "
+             "pg_catalog.pg_class c ON "
+             "c.oid = attrelid WHERE attnum > 0 AND NOT attisdropped AND (c.oid IN (TABLE named) "
+             "OR NOT EXISTS (TABLE named) AND relkind IN ('r', 'v', 'm') AND "
+             "relnamespace <> 'pg_catalog'::regnamespace AND pg_table_is_visible(c.oid)))");
+}
+
+static void append_relation_query(struct buf *sql, const char *kinds, struct slice word) {
+    bool is_qualified = word.len > 0 && memchr(word.data, '.', word.len) != NULL;
+    bool with_system = word.len > 1 && (matches("pg_", slice_of(word.data, 2)) || word.len > 4);
+    buf_printf(
+        sql,
+        "(SELECT CASE WHEN %s THEN pg_catalog.quote_ident(nspname) || '.' || "
+        "pg_catalog.quote_ident(relname) "
+        "WHEN pg_table_is_visible(c.oid) THEN pg_catalog.quote_ident(relname) ELSE "
+        "pg_catalog.quote_ident(nspname) || '.' END FROM pg_catalog.pg_class c JOIN "
+        "pg_catalog.pg_namespace n ON n.oid = relnamespace WHERE strpos('%s', "
+        "relkind::text) > 0 AND (%s OR nspname NOT IN ('pg_catalog', 'information_schema')))",
+        is_qualified ? "true" : "false", kinds, with_system ? "true" : "false");
+}
+
+static bool add_names(struct prompt *prompt, struct buf *found, const struct rule *rule,
+                      struct slice text, struct slice word) {
+    static const char *const queries[] = {
+        [SCHEMAS] = "(SELECT pg_catalog.quote_ident(nspname) FROM pg_catalog.pg_namespace)",
+        [FUNCTIONS] = "(SELECT pg_catalog.quote_ident(proname) FROM pg_catalog.pg_proc)",
+        [ROLES] = "(SELECT pg_catalog.quote_ident(rolname) FROM pg_catalog.pg_roles)",
+        [DATABASES] = "(SELECT pg_catalog.quote_ident(datname) FROM pg_catalog.pg_database)"};
+    struct buf sql = BUF_INIT;
+    buf_append_string(&sql, "SELECT DISTINCT name FROM (");
+    if (rule->source == COLUMNS) append_column_query(&sql, text, word);
+    if (rule->source == COLUMNS && *rule->kinds != '\0') buf_append_string(&sql, " UNION ");
+    if (*rule->kinds != '\0') append_relation_query(&sql, rule->kinds, word);
+    if (queries[rule->source] != NULL) buf_append_string(&sql, queries[rule->source]);
+    buf_append_string(&sql, ") names (name) WHERE name !~ '[[:cntrl:]]' AND "
+                            "starts_with(lower(replace(name, '\"', '')), lower(replace(");
+    prompt_append_literal(&sql, word);
+    buf_append_string(&sql, ", '\"', ''))) ORDER BY 1");
+    bool succeeded = prompt_fetch_quickly(prompt, buf_slice(&sql), found);
+    buf_deinit(&sql);
+    return succeeded;
+}
+
+/* ---- the result ------------------------------------------------------------------------------ */
+
+/* `found` holds `count` strings, one after the other. */
+static void append_choices(struct buf *out, const char *found, size_t count, size_t widest) {
+    size_t per_line = (size_t)cli_terminal_columns(STDIN_FILENO) / (widest + 2);
+    size_t shown = count < CHOICES_MAX ? count : CHOICES_MAX;
+    for (size_t i = 1; i <= shown; i++, found += strlen(found) + 1) {
+        bool is_last = per_line == 0 || i % per_line == 0 || i == shown;
+        size_t padding = is_last ? 0 : widest + 2 - cli_text_width(slice_of_string(found));
+        buf_printf(out, "%s%*s%s", found, (int)padding, "", is_last ? "\n" : "");
+    }
+    if (shown < count) buf_printf(out, "and %zu more\n", count - shown);
+}
+
+/* Extends the word as far as the candidates agree, or else lists them. `end` follows a whole
+ * one. */
+static void offer(struct terminal_completion *result, struct buf *found, struct slice word,
+                  const char *end) {
+    size_t count = 0, common = found->len, widest = 0;
+    buf_append_byte(found, '\0');
+    char *first = (char *)found->data, *rest = first;
+    for (char *line; *(line = strsep(&rest, "\n")) != '\0'; count++) {
+        size_t same = 0, width = cli_text_width(slice_of_string(line));
+        while (same < common && line[same] != '\0' && line[same] == first[same])
+            same++;
+        common = same;
+        if (width > widest) widest = width;
+    }
+    while (common > 0 && (first[common] & 0xc0) == 0x80) /* inside a character */
+        common--;
+    if (count == 1 || common > word.len) {
+        result->replaced = word.len;
+        buf_append(&result->text, first, common);
+        if (count == 1 && strchr("./", first[common - 1]) == NULL)
+            buf_append_string(&result->text, end);
+    } else {
+        append_choices(&result->choices, first, count, widest);
+    }
+}
+
+/* Completes the word that ends at `cursor` in `text`. `mark` says what is open there. */
+static void complete(struct prompt *prompt, struct terminal_completion *result, struct slice text,
+                     size_t cursor, char mark) {
+    struct buf found = BUF_INIT;
+    struct slice before = slice_of(text.data, cursor), line = scan_blanks(result->before);
+    struct slice word = take_last_name(&before, mark == '"');
+    struct slice previous = take_last_token(&before);
+    const struct rule *rule = rules;
+    while (rule->after != NULL && previous.len > 0 && !is_listed(previous, rule->after))
+        rule++;
+    struct slice path = line; /* a file's name, and what stands before it */
+    while (path.len > 0 && strchr(" '", path.data[path.len - 1]) == NULL)
+        path.len--;
+    struct slice file = slice_from(line, path.len);
+    if (mark == '\'' && path.len > 0) path.len--;
+    previous = take_last_token(&path);
+    bool is_file = slice_has_prefix(line, SLICE_LITERAL("\\copy"))
+                       ? is_listed(previous, "from to") && (mark == '\'' || mark == '-')
+                       : is_listed(previous, "\\i \\include \\e \\edit");
+    bool has_names = true;
+    if (is_file) {
+        add_files(&found, word = file);
+    } else if (scan_peek(word) == '\\') {
+        add_words(&found, prompt_help, word);
+    } else if (mark != '\'' && word.len <= line.len) {
+        add_words(&found, rule->keywords, word);
+        if (rule->source != NO_NAMES && (rule->after != NULL || found.len == 0))
+            has_names = add_names(prompt, &found, rule, text, word);
+        if (found.len == 0 && word.len > 0 && rule->source != RELATIONS)
+            add_words(&found, all_keywords, word);
+    }
+    const char *end = mark == '\'' ? "' " : " ";
+    if (has_names)
+        offer(result, &found, word, result->after.len > 0 ? "" : end);
+    else
+        buf_append_string(&result->choices, "(the node has not listed the names in time)\n");
+    buf_deinit(&found);
+}
+
+/* A tab is text in COPY data, strings and comments, and as indentation. */
+bool prompt_complete(void *arg, struct terminal_completion *result) {
+    struct prompt *prompt = arg;
+    struct slice line = scan_blanks(result->before);
+    if (prompt->typed == NULL || line.len == 0) return false;
+    struct cli_statement scanner = {.escapes_in_all_strings = prompt->escapes_in_all_strings};
+    (void)cli_statement_add_line(&scanner, buf_slice(&prompt->typed->text));
+    (void)cli_statement_add_line(&scanner, result->before);
+    char mark = cli_statement_prompt_mark(&scanner);
+    bool is_text = strchr(line.data[0] == '\\' ? "$*=" : "'$*=", mark) != NULL;
+    size_t cursor = scanner.text.len;
+    buf_append_slice(&scanner.text, result->after);
+    if (!is_text) complete(prompt, result, buf_slice(&scanner.text), cursor, mark);
+    cli_statement_reset(&scanner);
+    return !is_text;
+}
