@@ -51,6 +51,7 @@ struct validation {
     struct slice *keys; /* that have changed; NULL: unknown */
     size_t key_count;
     bool has_passed;
+    struct slice conflict; /* the key of a changed row that passes a filter; or empty */
 
     struct mvcc_points points;
     struct pace pace;
@@ -70,8 +71,11 @@ static enum status test_batch(struct validation *validation) {
         for (size_t i = 0; i < validation->batch_rows; i++)
             if (span_contains(&span, rpc_slice(validation->batch[i].key)))
                 rows[count++] = &validation->batch[i];
-        if (run_filter(validation->evaluation, predicate->filter, rows, count, &validation->pace))
-            return STATUS_CONFLICT;
+        if (!run_filter(validation->evaluation, predicate->filter, rows, count, &validation->pace))
+            continue;
+        validation->conflict =
+            arena_dup_slice(validation->evaluation->arena, rpc_slice(rows[0]->key));
+        return STATUS_CONFLICT;
     }
     validation->batch_rows = 0;
     arena_reset(&validation->arena);
@@ -175,7 +179,7 @@ static enum status ask_ring(struct validation *validation) {
 enum status leader_filters_changed(struct evaluation *evaluation,
                                    Cairn__TxnPredicate *const *predicates, size_t count,
                                    hlc_timestamp after, hlc_timestamp upto, bool *changed,
-                                   struct error *error) {
+                                   struct slice *key, struct error *error) {
     if (*changed || count == 0) return STATUS_OK;
     struct validation fresh = {.evaluation = evaluation,
                                .predicates = predicates,
@@ -190,5 +194,6 @@ enum status leader_filters_changed(struct evaluation *evaluation,
     if (!evaluation->lent && evaluation->rehearsal) return STATUS_OK;
     if (on_lane && !validation->batch) TRY(validate(validation, error));
     *changed = !validation->has_passed;
+    *key = validation->conflict;
     return STATUS_OK;
 }

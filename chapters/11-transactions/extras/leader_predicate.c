@@ -119,7 +119,8 @@ enum status leader_check_predicates(struct evaluation *evaluation, const Cairn__
     if (reply->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED) return STATUS_OK;
     if (part->n_predicates > 0 && part->predicates[0]->filter.len > 0) {
         TRY(leader_filters_changed(evaluation, part->predicates, part->n_predicates,
-                                   part->read_timestamp, HLC_MAX, &search.finding.changed, error));
+                                   part->read_timestamp, HLC_MAX, &search.finding.changed,
+                                   &search.finding.key, error));
     } else if (evaluation->rehearsal) {
         /* The finding about the reads is replaced by one that also covers the predicates. */
         evaluation->rehearsed = NULL;

@@ -154,7 +154,7 @@ enum status txn_put_absent(struct txn *txn, struct slice key, struct slice value
 enum status txn_commit(struct txn *txn, struct error *error) MUST_CHECK;
 /* Never suspends: locks are released behind its back. */
 void txn_rollback(struct txn *txn);
-/* After EXISTS, else empty. Valid until txn_free. */
+/* After EXISTS, and after a CONFLICT whose key is known; else empty. Valid until txn_free. */
 struct slice txn_failed_key(const struct txn *txn);
 struct slice txn_failed_value(const struct txn *txn); /* that it tried to put under that key */
 

@@ -198,6 +198,7 @@ static const char *sqlstate_of(enum status status) {
 static const char *hint_of(enum status status) {
     switch (status) {
     case STATUS_CONFLICT:
+    case STATUS_OUTDATED:
     case STATUS_DEADLOCK:
         return "The transaction might succeed if retried.";
     case STATUS_UNKNOWN_OUTCOME:
@@ -234,7 +235,8 @@ enum status sql_error_from(struct sql_error *error, const struct error *lower) {
 
 enum status sql_error_from_status(struct sql_error *error, enum status status) {
     (void)sql_error_set(error, sqlstate_of(status), "%s", status_text(status));
-    if (status == STATUS_NO_SPACE) sql_error_hint(error, "%s", hint_of(status));
+    if (status == STATUS_NO_SPACE || status == STATUS_CONFLICT)
+        sql_error_hint(error, "%s", hint_of(status));
     return status;
 }
 

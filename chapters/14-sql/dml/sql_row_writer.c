@@ -308,6 +308,18 @@ static const struct sql_index *index_of_key(const struct sql_table *table, struc
     return NULL;
 }
 
+bool sql_print_entry_key(const struct sql_clock *clock, const struct sql_table *table,
+                         struct slice key, struct buf *out) {
+    const struct sql_index *index = index_of_key(table, key);
+    if (index == NULL || index->name == NULL || index->method == SQL_GIN) return false;
+    struct buf values = BUF_INIT;
+    buf_append_string(out, "key (");
+    print_key(clock, table, index, key, SLICE_EMPTY, out, &values);
+    buf_printf(out, ")=(%.*s)", (int)values.len, (const char *)values.data);
+    buf_deinit(&values);
+    return true;
+}
+
 enum status sql_duplicate_key_error(const struct sql_clock *clock, const struct sql_table *table,
                                     struct slice key, struct slice value, struct sql_error *error) {
     const struct sql_index *index = index_of_key(table, key);

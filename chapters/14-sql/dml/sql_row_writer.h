@@ -59,5 +59,9 @@ enum status sql_row_writer_flush(struct sql_row_writer *writer, struct sql_error
  * are those of the refused entry. */
 enum status sql_duplicate_key_error(const struct sql_clock *clock, const struct sql_table *table,
                                     struct slice key, struct slice value, struct sql_error *error);
+/* Appends "key (a, b)=(1, 2)" for the key of a row or of an index entry. Returns false, and appends
+ * nothing, if the key is hidden or does not consist of column values. */
+bool sql_print_entry_key(const struct sql_clock *clock, const struct sql_table *table,
+                         struct slice key, struct buf *out);
 
 #endif
