@@ -21,7 +21,7 @@ from course_map import ROUTE
 
 
 def lessons_up_to(page: str, scope: str) -> dict[str, list[int]]:
-    """The required lessons up to this page, by chapter."""
+    """The required lessons up to this page, and the page's own, by chapter."""
     later = route.stops_after(page)
     lessons: dict[str, list[int]] = {}
     for number, steps in ROUTE.items():
@@ -29,6 +29,9 @@ def lessons_up_to(page: str, scope: str) -> dict[str, list[int]]:
         solved = [step for step in steps if route.stops()[chapter.lesson(step)] not in later]
         if solved and (scope == "course" or number == route.stops()[page].chapter):
             lessons[number] = solved
+    own = route.stops()[page]
+    if own.is_optional and own.lesson is not None:
+        lessons.setdefault(own.chapter, []).append(own.lesson)
     return lessons
 
 
