@@ -392,6 +392,13 @@ struct sql_expr *sql_expr_copy(struct arena *arena, const struct sql_expr *expr)
     return copy;
 }
 
+void sql_expr_substitute_param(struct sql_expr *param, const struct sql_datum *values) {
+    const struct sql_datum *value = &values[param->param];
+    if (!value->is_null && value->type != param->type) return; /* evaluation reports that */
+    param->kind = SQL_EXPR_CONST;
+    param->constant = value->is_null ? sql_datum_null(param->type) : *value;
+}
+
 /* ---- folding -------------------------------------------------------------------------------- */
 
 static bool is_bool_constant(const struct sql_expr *expr, bool value) {

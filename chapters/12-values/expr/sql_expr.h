@@ -234,6 +234,8 @@ bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b);
 /* The same for a search through a long list: it lets others run at that pace, which may be NULL. */
 bool sql_expr_equal_at(struct pace *pace, const struct sql_expr *a, const struct sql_expr *b);
 struct sql_expr *sql_expr_copy(struct arena *arena, const struct sql_expr *expr);
+/* Turns a PARAM node into a constant that borrows from its element of `values`. */
+void sql_expr_substitute_param(struct sql_expr *param, const struct sql_datum *values);
 
 /* Replaces constant parts by their values, in place. A part that fails (1/0) is left as it is, so
  * that the error comes when, and only if, it is evaluated. AND, OR and CASE drop decided parts. */

@@ -28,13 +28,30 @@ void sql_prepared_release(struct sql_prepared *prepared) {
     mem_free(prepared);
 }
 
-struct sql_prepared *sql_prepared_detach(struct sql_prepared *prepared) {
-    struct sql_prepared *detached = MEM_NEW(struct sql_prepared);
-    *detached = *prepared;
-    detached->references = 1;
-    detached->origin = prepared;
+static struct sql_prepared *copy_of(struct sql_prepared *prepared) {
+    struct sql_prepared *copy = MEM_NEW(struct sql_prepared);
+    *copy = *prepared;
+    copy->references = 1;
+    copy->origin = prepared;
     prepared->references++;
+    return copy;
+}
+
+/* After a copy, one of the two gives up the binding that both refer to. */
+static void disown_binding(struct sql_prepared *prepared) {
     prepared->pins = (struct sql_catalog_pins){0};
-    arena_init_from(&prepared->arena, &prepared->memory);
+    arena_init_from(&prepared->arena, prepared->arena.budget);
+}
+
+struct sql_prepared *sql_prepared_fork(struct sql_prepared *prepared) {
+    struct sql_prepared *fork = copy_of(prepared);
+    disown_binding(fork);
+    fork->bound_for_all = false;
+    return fork;
+}
+
+struct sql_prepared *sql_prepared_detach(struct sql_prepared *prepared) {
+    struct sql_prepared *detached = copy_of(prepared);
+    disown_binding(prepared);
     return detached;
 }

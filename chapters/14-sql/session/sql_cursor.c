@@ -6,6 +6,7 @@
 
 #include "mem.h"
 #include "sql_access.h"
+#include "sql_custom_plan.h"
 #include "sql_history.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
@@ -165,6 +166,17 @@ static enum status find_cursor(struct sql_session *session, const char *name,
     return sql_error_set(error, SQLSTATE_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", name);
 }
 
+static enum status start_run(struct sql_session *session,
+                             const struct sql_execution_request *request, struct sql_run **out,
+                             struct sql_error *error) {
+    struct sql_execution_request custom;
+    TRY(sql_custom_plan(session, request, &custom, error));
+    enum status status =
+        sql_run_start(&session->context, custom.prepared ? &custom : request, out, error);
+    if (custom.prepared) sql_prepared_release(custom.prepared);
+    return status;
+}
+
 /* The cursor sees what there is now, whatever is written before it is asked for its first row. */
 static enum status open_run(struct sql_session *session, struct sql_portal *portal, bool keep_all,
                             struct sql_error *error) {
@@ -176,7 +188,7 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
     }
     request.max_rows = keep_all ? 0 : 1; /* FETCH may stop after any row */
     TRY(sql_statement_authorize(session, request.prepared, error));
-    TRY(sql_run_start(&session->context, &request, &portal->run, error));
+    TRY(start_run(session, &request, &portal->run, error));
     if (keep_all) return sql_run_read_ahead(portal->run, UINT64_MAX, error);
     if (request.prepared->bound->effects != SQL_EFFECTS_NONE) /* they belong to FETCH */
         return sql_statement_take_snapshot(&session->context, portal->run, error);

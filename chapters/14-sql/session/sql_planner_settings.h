@@ -1,7 +1,7 @@
 /* sql_planner_settings.h - the planner's settings, as rows for the table in sql_settings.c.
  *
- * The switches of sql_switches.h take effect. PostgreSQL's other planner settings are accepted
- * because applications set them, and have no effect. */
+ * The switches of sql_switches.h and plan_cache_mode take effect. PostgreSQL's other planner
+ * settings are accepted because applications set them, and have no effect. */
 #ifndef CAIRN_SQL_PLANNER_SETTINGS_H
 #define CAIRN_SQL_PLANNER_SETTINGS_H
 
@@ -56,7 +56,7 @@
 sql_setting_type sql_planner_flag, sql_planner_cost, sql_planner_count, sql_planner_pages,
     sql_planner_exclusion, sql_planner_cache_mode;
 
-/* If `name` is a switch, applies its canonical `value`. */
+/* If `name` is a setting that takes effect, applies its canonical `value`. */
 void sql_planner_setting_changed(struct sql_context *context, const char *name, const char *value);
 
 #endif

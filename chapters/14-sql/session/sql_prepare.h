@@ -25,6 +25,12 @@ void sql_prepared_close_all(struct sql_session *session);
  * when a client was told other columns before. */
 enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *prepared,
                               struct sql_error *error) MUST_CHECK;
+/* Binds and plans a copy of `generic`, which has just been bound, with `values` as constants. The
+ * caller releases *out, which borrows the values and is NULL after a failure. UNSUPPORTED if a name
+ * has come to mean another object. */
+enum status sql_prepared_bind_custom(struct sql_session *session, struct sql_prepared *generic,
+                                     const struct sql_datum *values, struct sql_prepared **out,
+                                     struct sql_error *error) MUST_CHECK;
 
 sql_describe sql_describe_plan, sql_describe_copy, sql_describe_explain, sql_describe_index,
     sql_describe_declare, sql_describe_execute, sql_describe_fetch;

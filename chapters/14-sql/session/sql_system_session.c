@@ -48,7 +48,8 @@ static void list_prepared(struct system_rows *rows) {
         print_parameter_types(rows->system, prepared, &types);
         ROW(rows, text(prepared->name), sql_datum_text(SQL_TEXT, prepared->source),
             number(prepared->created_us), sql_datum_text(SQL_TEXT, buf_slice(&types)),
-            truth(prepared->from_sql));
+            truth(prepared->from_sql), number((int64_t)prepared->choices.generic),
+            number((int64_t)prepared->choices.custom));
         buf_deinit(&types);
     }
 }
@@ -70,7 +71,7 @@ static const struct system_table tables[] = {
      list_settings},
     {12095, "pg_prepared_statements",
      "name text, statement, prepare_time timestamptz, parameter_types _text, from_sql bool, "
-     "generic_plans int8=NULL, custom_plans=NULL",
+     "generic_plans int8, custom_plans",
      list_prepared},
     {12077, "pg_cursors",
      "name text, statement, is_holdable bool, is_binary=f, is_scrollable, creation_time "

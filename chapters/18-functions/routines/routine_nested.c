@@ -6,6 +6,7 @@
 #include "routine_statements.h"
 #include "sql_ast_access.h"
 #include "sql_catalog_store.h"
+#include "sql_custom_plan.h"
 #include "sql_database.h"
 #include "sql_dml.h"
 #include "sql_inner.h"
@@ -218,6 +219,18 @@ static enum status write_rows(struct sql_context *context,
     return status;
 }
 
+static enum status run_query(struct sql_context *context,
+                             const struct sql_execution_request *request, struct routine_rows *rows,
+                             struct sql_error *error) {
+    struct sql_execution_request custom;
+    TRY(sql_custom_plan(sql_session_of(context), request, &custom, error));
+    if (custom.prepared) request = &custom;
+    enum status status =
+        (writes(request->prepared) ? write_rows : read_rows)(context, request, rows, error);
+    if (custom.prepared) sql_prepared_release(custom.prepared);
+    return status;
+}
+
 /* To SET LOCAL and LOCK TABLE, a function is a transaction block. A statement that stores the rows
  * of a query, such as CREATE TABLE AS, counts them in its tag. */
 static enum status run_utility(struct sql_context *context,
@@ -255,5 +268,5 @@ enum status routine_nested_run(struct routine_nested *nested, const struct sql_d
         rows->positions = output_positions(nested->prepared, rows->arena);
     else if (!is_query(nested->prepared->statement))
         return run_utility(context, &request, &rows->count, error);
-    return (writes(nested->prepared) ? write_rows : read_rows)(context, &request, rows, error);
+    return run_query(context, &request, rows, error);
 }
