@@ -3,29 +3,38 @@
 
 Runs generated and saved statements on both, as the administrator and as an ordinary role. Fails on a changed answer,
 a new error, or three times the rows, bytes, requests or transactions, unless comparison/accepted.txt lists it.
+Statements also run with parameters in place of their literals, and are then compared with the literal form too.
 Without files or seeds, it runs comparison/*.sql and the seeds 1 to 10. See comparison/README.md."""
 import argparse
 import collections
 import contextlib
 import itertools
 import os
+import random
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from answers import contrast, describe
+from answers import Answer, contrast, describe
 from cairntest.processes import CAIRND
 from comparison import accepted, workloads
 from comparison.server import ROLES, Server
 from comparison.work import FLOOR, growth, least
+from generators.random_parameters import Parameterized, with_literals
 from generators.random_switches import SWITCHES
 
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
 LAST_RELEASE = "0c351f4a"
+LITERALS = "literals"  # as a baseline: this build, with the values written into the statement
 CONFIRMATIONS = 3
 CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
+
+
+def without_names(answer):
+    """A column's name may depend on how a value is written."""
+    return answer if answer.sqlstate else Answer(result._replace(columns=["?"] * len(result.columns)) for result in answer)
 
 
 class Comparison:
@@ -93,6 +102,33 @@ class Comparison:
                 self.report(release.name, {"error": 1}, title, f"error, as {role}: EXPLAIN ANALYZE fails")
         if self.options.switches and works[0] and growth(works[0], FLOOR._replace(rows=0)):
             self.compare_switches(title, role, step, works[0])
+        return answers[0], works[0]
+
+    def compare_with_literals(self, title, role, step, order, answer, work):
+        """`answer` and `work` are this build's for the step, which has parameters."""
+        literal_answer, literal_work = self.build.measure(role, with_literals(step))
+        for _ in range(CONFIRMATIONS):
+            if work and literal_work and growth(work, literal_work):
+                work = least([work, self.build.measure(role, step)[1] or work])
+        self.counts[LITERALS]["statements"] += 1
+        self.check_answers(LITERALS, title, role, *map(without_names, (answer, literal_answer)), order)
+        self.check_work(LITERALS, title, role, work, literal_work)
+
+    def compare_with_parameters(self, title, role, step, order, rng):
+        """Executes the step with its own values, and then with others."""
+        step = Parameterized(step, rng)
+        if not step.templates:
+            return
+        title = f"{title}\n  as {'; '.join(step.prepare())}"
+        ours, *others = self.on_all(Server.ask, role, step.prepare())
+        for release, theirs in zip(self.releases, others):
+            self.check_answers(release.name, title, role, ours, theirs, "")
+        for values in [] if ours.sqlstate else [step.execute(), step.execute(rng)]:
+            executed = f"{title}\n  with {'; '.join(values)}"
+            self.compare_with_literals(executed, role, values, order, *self.compare(executed, role, values, order))
+            if self.options.step:
+                self.print_plans(role, values)
+        self.on_all(Server.ask, role, ["DEALLOCATE ALL"])
 
     def compare_switches(self, title, role, step, ours):
         """A statement can take minutes without a rewrite, so these runs are cut short, and then not measured."""
@@ -122,10 +158,13 @@ class Comparison:
                 if not workloads.is_repeatable(step):
                     self.set_up(title, step)
                 elif not self.options.step or number in self.options.step:
+                    order, rng = "" if workload.ordered else text, random.Random(f"{workload.name} {number}")
                     for role in ROLES if workload.saved else [ROLES[number % 2]]:
-                        self.compare(title, role, step, "" if workload.ordered else text)
+                        self.compare(title, role, step, order)
                         if self.options.step:
                             self.print_plans(role, step)
+                    if workload.saved or rng.random() < self.options.parameters:
+                        self.compare_with_parameters(title, role, step, order, rng)
             except Exception:
                 print(f"while running {title}")
                 raise
@@ -188,6 +227,8 @@ def argument_parser():
     parser.add_argument("--seeds", type=int, help="how many seeds to run, of 100 statements each (default: 1)")
     parser.add_argument("--step", type=int, action="append", help="measure only this step, and print its plans")
     parser.add_argument("--switches", action="store_true", help="also compare with each planner switch turned off")
+    parser.add_argument("--parameters", type=float, default=0.2, metavar="SHARE",
+                        help="the share of the generated statements that also run with parameters (default: 0.2)")
     parser.add_argument("--accepted", type=Path, default=FOLDER / "accepted.txt", help="the accepted differences")
     parser.add_argument("--verbose", action="store_true", help="also print accepted differences and shared errors")
     parser.add_argument("--print", action="store_true", help="print the statements as a script, and run nothing")

@@ -4,15 +4,17 @@
 The queries come from random_sql.py; some follow a write, in a transaction that is then rolled back. Rows are compared
 in any order. Ten consecutive seeds share one of nine settings: without indexes, with them, and while one is being built;
 each on one range, on tables that are cut between all rows, and on tables with hash shards. Cairn answers each query
-twice, the second time with some of the planner's switches off."""
+twice, the second time with some of the planner's switches off. Then the literals become parameters, and both servers
+execute the prepared query with the same and with other values, Cairn with custom and with generic plans."""
 import itertools
 import random
 import re
 import select
 
-from answers import Answer, ask, contrast
+from answers import Answer, ask, contrast, describe
 from cairntest import pgwire
 from cairntest.processes import CAIRN, run_program
+from generators.random_parameters import CACHE_MODES, Execution, Parameterized
 from generators.random_sql import INDEXES, TABLES, contents, statements, tables
 from generators.random_switches import some_switches, switched_off, turning_off
 from seeded import main
@@ -30,6 +32,26 @@ def try_out(connection, query):
     if query.startswith("BEGIN"):
         connection.query("ROLLBACK")
     return answer
+
+
+def bound(execution):
+    """The messages of the extended protocol that do the same as an EXECUTE."""
+    values = [None if value == "NULL" else value.strip("'") for value in execution.values]
+    return (pgwire.bind("", execution.template.name, values) + pgwire.message(b"D", b"P\0") +
+            pgwire.message(b"E", bytes(5)) + pgwire.message(b"S"))
+
+
+def try_bound(connection, step):
+    """As try_out, but the values are sent in Bind messages."""
+    whole = Answer()
+    for statement in step:
+        answer = ask(connection, bound(statement) if isinstance(statement, Execution) else statement)
+        whole = answer if answer.sqlstate else Answer(whole + answer)
+        if whole.sqlstate:
+            break
+    if step[0] == "BEGIN":
+        connection.query("ROLLBACK")
+    return whole
 
 
 def smaller_ones(query):
@@ -133,6 +155,12 @@ class Queries:
             self.admin.query(statement)
         return [statement for statement in self.schema + rows if not statement.startswith(("DROP", "DELETE"))]
 
+    def note_timeout(self, query):
+        self.counts["too slow"] += 1
+        if self.counts["too slow"] > 10 + self.counts["equal"] / 100:
+            return f"{query};\nToo many queries time out."
+        return None
+
     def compare(self, query, expected, made):
         try:
             found = try_out(self.cairn, query)
@@ -141,20 +169,56 @@ class Queries:
             raise
         self.counts["equal"] += found == expected
         if found == TOO_SLOW:
-            self.counts["too slow"] += 1
-            if self.counts["too slow"] > 10 + self.counts["equal"] / 100:
-                return f"{query};\nToo many queries time out."
-        elif found != expected:
+            return self.note_timeout(query)
+        if found != expected:
             small = minimize(self.postgres, query,
                              lambda smaller, right: try_out(self.cairn, smaller) not in (right, TOO_SLOW))
             return (f"{query};\n{', indexes: '.join(self.setting)}; cut down:\n" + ";\n".join([*made, small]) +
                     f";\n{contrast(try_out(self.cairn, small), try_out(self.postgres, small))}")
         return None
 
+    def compare_executions(self, step, rng, made):
+        """The first execution has the original values."""
+        for number, mode in enumerate(rng.sample(CACHE_MODES, len(CACHE_MODES))):
+            statements = step.execute(rng if number else None)
+            query, setting = "; ".join(statements), f"SET plan_cache_mode = {mode}"
+            expected = try_out(self.postgres, query)
+            if expected.sqlstate:
+                continue
+            self.cairn.query(setting)
+            binds = rng.random() < 0.5
+            found = try_bound(self.cairn, statements) if binds else try_out(self.cairn, query)
+            self.counts["equal with parameters"] += found == expected
+            if found == TOO_SLOW:
+                return self.note_timeout(query)
+            if found != expected:
+                script = ";\n".join([*made, *step.prepare(), setting, query])
+                return f"{script};\n{'with Bind: ' if binds else ''}{contrast(found, expected)}"
+        return None
+
+    def compare_with_parameters(self, query, rng, made):
+        step = Parameterized(query.split("; "), rng)
+        if not step.templates:
+            return None
+        preparation = "; ".join(step.prepare())
+        try:
+            if ask(self.postgres, preparation).sqlstate:
+                self.counts["not prepared by PostgreSQL"] += 1
+                return None
+            if (refusal := ask(self.cairn, preparation)).sqlstate:
+                return self.note_timeout(query) if refusal == TOO_SLOW else f"{preparation};\n{describe(refusal)}"
+            return self.compare_executions(step, rng, made)
+        except pgwire.Lost:
+            print(f"{preparation};")
+            raise
+        finally:
+            for connection in self.postgres, self.cairn:
+                connection.query("DEALLOCATE ALL")
+
     def difference(self, seed):
         rng = random.Random(seed)
         made, building = self.set_up(seed, rng), self.setting[1] == "building"
-        for _ in range(QUERIES_A_SEED):
+        for number in range(QUERIES_A_SEED):
             query = statements(rng, may_write=not building)  # a new index would end the transaction
             expected = try_out(self.postgres, query)
             if expected.sqlstate:
@@ -166,6 +230,8 @@ class Queries:
                 with switched_off(self.cairn, off, self.counts):
                     if difference := self.compare(query, expected, [*made, turning_off(off)]):
                         return difference
+            if difference := self.compare_with_parameters(query, random.Random(f"{seed} {number}"), made):
+                return difference
         return None
 
 

@@ -8,10 +8,15 @@ from answers import Failure, ask
 from cairntest import pgwire, processes
 from comparison.work import Work, rows_in, with_whole_lists
 from comparison.workloads import QUERY, WRITE
+from generators.random_parameters import Execution, with_literals
 
 ADMIN, ORDINARY = ROLES = ("cairn", "ordinary")
 TIMEOUT_S = 120  # only ends a statement that hangs
 FLAGS = ["--cache=128M", "--sql-memory=1G", "--analyze-after=1000h"]
+
+
+def has_plan(statement):
+    return QUERY.match(statement) or WRITE.match(statement) or isinstance(statement, Execution)
 
 
 class Node(processes.Node):
@@ -120,9 +125,11 @@ class Server:
 
     def explain(self, role, step, options):
         """The lines of the plans of the step's statements, or None if it fails."""
-        step = [f"EXPLAIN ({options}) {text}" if QUERY.match(text) or WRITE.match(text) else text for text in step]
-        answer = self.ask(role, step)
-        return None if answer.sqlstate else [row[0] for row in answer.rows]
+        answer = self.ask(role, [f"EXPLAIN ({options}) {text}" if has_plan(text) else text for text in step])
+        if answer.sqlstate:
+            return None
+        return [text.with_literals(row[0]) if isinstance(text, Execution) else row[0]
+                for text, result in zip(step, answer) for row in result.rows]
 
     def measure(self, role, step):
         """The answer, and the work unless the step fails. It runs twice; the first run also fills the caches."""
@@ -135,5 +142,5 @@ class Server:
         idle_bytes = round(self.idle_bytes_per_s * (time.monotonic() - start))
         if answer.sqlstate or plan is None:
             return answer, None
-        plan = [with_whole_lists(line, "; ".join(step)) for line in plan]
+        plan = [with_whole_lists(line, "; ".join(with_literals(step))) for line in plan]
         return answer, work._replace(rows=rows_in(plan, self.count_rows), bytes=max(work.bytes - idle_bytes, 0))
