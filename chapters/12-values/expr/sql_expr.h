@@ -64,6 +64,7 @@ struct sql_expr {
     uint32_t arg_count;
     struct sql_expr **args;
     const struct sql_enum *enumeration; /* of a constant or cast whose type involves one */
+    const struct sql_datum *expected;   /* only for estimates (sql_expected_values.h); or NULL */
     union {
         struct sql_datum constant;
         struct {

@@ -5,6 +5,7 @@
 
 #include "codec.h"
 #include "mem.h"
+#include "sql_expected_values.h"
 #include "sql_selectivity_internal.h"
 
 enum { NODES_MAX = 1000 }; /* a WITH query is visited once for each use */
@@ -14,6 +15,7 @@ static const double FILTER_CAUTION = 10; /* the rows that a filter keeps may lie
 struct weighing {
     struct arena *arena;
     const struct sql_datum *values;
+    const struct sql_clock *clock;
     struct sql_plan_weight weight;
     int nodes_left;
     /* The cost of a join's inner side depends on its outer side. The largest scan stands for
@@ -42,7 +44,9 @@ static struct sql_expr *with_values(struct weighing *weighing, struct sql_expr *
     if (!sql_expr_any(expr, is_param)) return expr;
     expr = sql_expr_copy(weighing->arena, expr);
     (void)sql_expr_walk(expr, substitute, weighing);
-    return sql_expr_fold(weighing->arena, expr);
+    expr = sql_expr_fold(weighing->arena, expr);
+    sql_predict_values(weighing->arena, weighing->clock, expr);
+    return expr;
 }
 
 static void give_values_to_bounds(struct weighing *weighing, struct sql_scan_bounds *bounds) {
@@ -151,7 +155,10 @@ static void add_plan(struct weighing *weighing, const struct sql_plan *plan, str
 struct sql_plan_weight sql_plan_weigh(struct arena *scratch,
                                       const struct bound_statement *statement,
                                       const struct sql_plan *plan, const struct sql_datum *values) {
-    struct weighing weighing = {.arena = scratch, .values = values, .nodes_left = NODES_MAX};
+    struct weighing weighing = {.arena = scratch,
+                                .values = values,
+                                .clock = statement->build->clock,
+                                .nodes_left = NODES_MAX};
     add_plan(&weighing, plan, (struct usage){0});
     for (uint32_t i = 0; i < statement->write_count; i++)
         add_plan(&weighing, statement->writes[i]->shared.first, (struct usage){0});

@@ -4,6 +4,7 @@
  * columns equivalent). Conjuncts that are at hand together are those of inner joins, so that an
  * equality holds for every row that remains. What is derived is redundant: a filter at worst, never
  * wrong. */
+#include "sql_expected_values.h"
 #include "sql_planner_internal.h"
 
 enum { DERIVED_MAX = 64 }; /* conditions; the rest of what would follow is left unsaid */
@@ -57,7 +58,9 @@ static void add_parts(struct planner *planner, struct sql_expr *expr) {
 }
 
 void planner_add_folded(struct planner *planner, struct sql_expr *expr) {
-    add_parts(planner, sql_expr_fold(planner->arena, expr));
+    expr = sql_expr_fold(planner->arena, expr);
+    sql_predict_values(planner->arena, planner->planning->clock, expr);
+    add_parts(planner, expr);
 }
 
 /* a = b between columns of one type, of two relations. */

@@ -6,6 +6,7 @@
  *
  * Such an end lets through more than the condition does, which therefore stays a filter
  * (PostgreSQL's "lossy" index conditions, like_support.c). */
+#include "sql_expected_values.h"
 #include "sql_planner_internal.h"
 
 /* What every text that matches begins with; in the arena. */
@@ -74,7 +75,10 @@ static struct sql_expr *date_end(struct planner *planner, struct sql_expr *times
                                         (struct sql_typed){SQL_DATE, -1}, 0, &end, &ignored);
     if (status == STATUS_OK && timestamp->type == SQL_TIMESTAMPTZ)
         status = widen_date_end(&build, timestamp, low, &end, &ignored);
-    return status == STATUS_OK ? sql_expr_fold(planner->arena, end) : NULL;
+    if (status != STATUS_OK) return NULL;
+    end = sql_expr_fold(planner->arena, end);
+    sql_predict_values(planner->arena, planner->planning->clock, end);
+    return end;
 }
 
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,

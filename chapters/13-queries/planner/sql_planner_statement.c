@@ -80,6 +80,7 @@ static enum status plan_subquery(struct planner *planner, struct sql_subquery *s
 enum status sql_plan_statement(struct arena *arena, const struct bound_statement *statement,
                                struct sql_plan **out, struct sql_error *error) {
     struct checked_planning all = {.shared.switches_off = statement->switches_off};
+    if (statement->build) all.shared.clock = statement->build->clock;
     struct planner planner = {.arena = arena, .error = error, .planning = &all.shared};
     for (uint32_t i = 0; i < statement->write_count; i++) {
         struct bound_with *with = statement->writes[i];

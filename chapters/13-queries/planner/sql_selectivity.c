@@ -18,6 +18,11 @@ static const double SEARCH_FRACTION = 0.005;  /* a pattern or term that is not k
 /* An estimate cannot yield, so it looks at so many values of a list, or parts of a condition. */
 enum { ESTIMATED_MAX = 1024, UPPER_END_PARTS_MAX = 64, PARTS_PER_SEARCH = 128 };
 
+/* The value that an expression has or is likely to have; NULL if it is unknown or NULL. */
+static const struct sql_datum *expected_value(const struct sql_expr *expr) {
+    return expr && expr->expected ? expr->expected : known(expr);
+}
+
 /* Even if common values fill the whole histogram, others may fit between two of its entries. */
 static double value_fraction(const struct sql_column_statistics *column,
                              const struct sql_datum *value) {
@@ -45,15 +50,15 @@ static double array_fraction(const struct sql_column_statistics *column,
 
 static double equal_fraction(const struct sql_column_statistics *column,
                              const struct sql_expr *value) {
-    return column == NULL ? EQUAL_FRACTION : value_fraction(column, known(value));
+    return column == NULL ? EQUAL_FRACTION : value_fraction(column, expected_value(value));
 }
 
 /* Of a long list, evenly spaced values stand for the others. */
 static double list_fraction(const struct sql_column_statistics *column, enum sql_type type,
                             struct sql_expr *const *values, uint32_t count) {
-    if (column && count == 1 && known(values[0]) && sql_type_is_array(values[0]->type) &&
+    if (column && count == 1 && expected_value(values[0]) && sql_type_is_array(values[0]->type) &&
         !sql_type_is_array(type))
-        return array_fraction(column, known(values[0]));
+        return array_fraction(column, expected_value(values[0]));
     uint32_t sampled = count < ESTIMATED_MAX ? count : ESTIMATED_MAX;
     double fraction = 0;
     for (uint64_t i = 0; i < sampled; i++)
@@ -108,10 +113,11 @@ static double below_fraction(const struct sql_column_statistics *column,
 static double range_fraction(const struct sql_column_statistics *column, const struct sql_expr *low,
                              const struct sql_expr *high) {
     if (low && low == high) return equal_fraction(column, low); /* an equality within an OR */
-    bool unknown = (low != NULL && known(low) == NULL) || (high != NULL && known(high) == NULL);
+    bool unknown = (low != NULL && expected_value(low) == NULL) ||
+                   (high != NULL && expected_value(high) == NULL);
     if (column == NULL || unknown) return low && high ? BETWEEN_FRACTION : RANGE_FRACTION;
-    double below = high != NULL ? below_fraction(column, known(high)) : 1 - column->nulls;
-    double above = low != NULL ? below_fraction(column, known(low)) : 0;
+    double below = high != NULL ? below_fraction(column, expected_value(high)) : 1 - column->nulls;
+    double above = low != NULL ? below_fraction(column, expected_value(low)) : 0;
     double least = 1 / (2 * column->distinct + 1);
     return larger(below - above, least);
 }
@@ -151,8 +157,8 @@ static const struct sql_expr *upper_end(const struct sql_expr *filter,
 
 /* A timestamp constant as a date, in `room`; anything else as it is. */
 static const struct sql_expr *as_date(const struct sql_expr *value, struct sql_expr *room) {
-    if (!known(value) || value->type != SQL_TIMESTAMP) return value;
-    *room = *value;
+    if (!expected_value(value) || value->type != SQL_TIMESTAMP) return value;
+    *room = (struct sql_expr){.kind = SQL_EXPR_CONST, .constant = *expected_value(value)};
     room->type = room->constant.type = SQL_DATE;
     room->constant.integer /= US_PER_DAY;
     return room;
@@ -359,9 +365,12 @@ bool selectivity_is_guess(const struct sql_plan_scan *scan) {
     const struct sql_scan_bounds *bounds = &scan->bounds;
     for (uint32_t i = 0; i < bounded_columns(bounds); i++)
         if (!statistics_of(scan, i)) return true;
-    for (uint32_t i = 0; i < bounds->equal_count; i++)
-        if (bounds->equal[i].values[0]->kind != SQL_EXPR_CONST) return true;
+    for (uint32_t i = 0; i < bounds->equal_count; i++) {
+        const struct sql_expr *value = bounds->equal[i].values[0];
+        if (value->kind != SQL_EXPR_CONST && !value->expected) return true;
+    }
     for (uint32_t i = 0; i < bounds->search_count; i++)
-        if (!known(bounds->search[i].operand)) return true;
-    return (bounds->low && !known(bounds->low)) || (bounds->high && !known(bounds->high));
+        if (!expected_value(bounds->search[i].operand)) return true;
+    return (bounds->low && !expected_value(bounds->low)) ||
+           (bounds->high && !expected_value(bounds->high));
 }

@@ -1,6 +1,7 @@
 """A costly statement is planned with its parameters' values. tests/sql/scripts/queries/custom_plans.sql checks answers."""
 import contextlib
 import functools
+import re
 import struct
 
 from cairntest.check import equal, fails, test, within
@@ -126,6 +127,24 @@ def a_statement_goes_back_to_its_cached_plan_but_not_for_good():
         for _ in range(20):
             equal([3000, 3001], ids(sql.execute("first", "300%")))
         within(plan(sql, "EXECUTE first('300%')"), "using by_state")
+
+
+@test
+def estimates_use_the_present_value_of_a_time_but_answers_do_not():
+    with connect() as sql:
+        sql.run("CREATE TABLE log (id int PRIMARY KEY, at timestamptz, day date);"
+                "INSERT INTO log SELECT i, at, at FROM generate_series(1, 3000) i, "
+                "LATERAL (SELECT now() - i * interval '1 day') q(at)")
+        sql.query("ANALYZE log")
+        for condition, value in [("at > now() - $1::interval", "100 days"), ("at > current_date - $1::int", 2900),
+                                 ("day > now() - make_interval(days => $1)", 200)]:
+            line = sql.query(f"EXPLAIN ANALYZE SELECT * FROM log WHERE {condition}", value).rows[0][0]
+            estimated, actual = map(int, re.findall(r"rows=(\d+)", line))
+            assert 0.7 < estimated / actual < 1.4, f"{condition}: {line}"
+        sql.query("SET plan_cache_mode = force_generic_plan")
+        sql.prepare("future", "SELECT count(*) FROM log WHERE at > now() AND id > $1")
+        sql.query("INSERT INTO log VALUES (3001, now())")
+        equal("0", sql.execute("future", 0).value)
 
 
 def fetch(sql, portal, rows=0):
