@@ -34,7 +34,9 @@ CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves th
 
 def without_names(answer):
     """A column's name may depend on how a value is written."""
-    return answer if answer.sqlstate else Answer(result._replace(columns=["?"] * len(result.columns)) for result in answer)
+    if answer.sqlstate:
+        return answer
+    return Answer(result._replace(columns=["?"] * len(result.columns)) for result in answer)
 
 
 class Comparison:

@@ -10,6 +10,7 @@ from cairntest.processes import CAIRND, run_program
 from comparison import accepted, workloads
 from comparison.server import ORDINARY, Server
 from comparison.work import FLOOR, Work, growth, rows_in, with_whole_lists
+from generators.random_parameters import Template, with_literals
 from side_by_side import Differences
 
 TABLES = """CREATE TABLE t (id int PRIMARY KEY, n int, s text);
@@ -43,6 +44,15 @@ def each_kind_of_difference_fails_unless_it_is_accepted():
                 comparison.compare(script, ORDINARY, workloads.steps_of(script)[0], script)
             within(output.getvalue(), expected)
             equal(1 if expected else 0, comparison.failures, script)
+        optional = "SELECT n FROM t WHERE 7 IS NULL OR id = 7"
+        for mode, script, expected in [("auto", optional, ""),
+                                       ("auto", "SELECT n FROM t WHERE id = 1", "answer, as ordinary"),
+                                       ("force_generic_plan", optional, "literals: ")]:
+            comparison.on_all(Server.set_up, [f"SET plan_cache_mode = {mode}"])
+            with contextlib.redirect_stdout(io.StringIO()) as output:
+                comparison.compare_with_parameters(script, ORDINARY, [script], script, random.Random(0))
+            within(output.getvalue(), expected)
+            equal(bool(expected), "with EXECUTE" in output.getvalue(), script)
         _, work = new.measure(ORDINARY, ["BEGIN", "SELECT n FROM t WHERE id = 7", "ROLLBACK"] * 40)
         assert work.transactions >= 40 and work.requests >= 40, work
 
@@ -115,6 +125,17 @@ def a_rule_needs_a_reason_and_a_limit():
             assert is_valid and rule.accepts("old", "rows", 4, "a b"), parts
         except ValueError as problem:
             assert not is_valid and str(problem).startswith("line "), parts
+
+
+@test
+def values_become_parameters_but_positions_and_modifiers_do_not():
+    query = "SELECT 'a', x % 2, y::char(3) FROM t WHERE d > date '2020-01-01' GROUP BY 1, x % 2, 3 LIMIT 5"
+    template = Template(query, random.Random(0), share=1)
+    equal("SELECT $3, x % $1, y::char(3) FROM t WHERE d > date '2020-01-01' GROUP BY 1, x % $1, 3 LIMIT $2",
+          template.text)
+    equal([query], with_literals([template.execute()]))
+    executions = [template.execute(random.Random(seed)).values for seed in range(50)]
+    equal([{"2"}, {"2", "4", "5", "6", "NULL"}, {"'a'"}], [set(values) for values in zip(*executions)])
 
 
 @test

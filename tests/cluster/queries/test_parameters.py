@@ -1,4 +1,4 @@
-"""A costly statement is planned with its parameters' values. tests/sql/scripts/queries/custom_plans.sql checks answers."""
+"""A costly statement is planned with its parameters' values. The SQL script custom_plans checks answers."""
 import contextlib
 import functools
 import re
@@ -163,7 +163,8 @@ def suspended_portals_keep_their_own_values():
         sql.query("BEGIN")
         sql.prepare("read", "SELECT $2 || id FROM t WHERE $1::int IS NULL OR n = $1 ORDER BY id")
         sql.prepare("run", "EXECUTE read(3, 'c')")
-        exchange(sql, bind("a", "read", [1, "a"]) + bind("b", "read", [None, "b"]) + bind("c", "run", []) + message(b"S"))
+        binds = bind("a", "read", [1, "a"]) + bind("b", "read", [None, "b"]) + bind("c", "run", [])
+        exchange(sql, binds + message(b"S"))
         equal([["a3"], ["b1"], ["c9"]], [fetch(sql, portal, 1) for portal in "abc"])
         equal([("d6",), ("d7",), ("d8",)], sql.execute("read", 2, "d").rows)
         sql.query("SET LOCAL enable_sort = off")  # the statement is bound again

@@ -54,7 +54,7 @@ class Execution(str):
 
 
 def replaceable(tokens):
-    """The indexes of the literals that are values: not the positions of ORDER BY 1, nor parts of date '...' or char(3)."""
+    """The indexes of the literals that are values, unlike those in ORDER BY 1, date '...' and char(3)."""
     lists = [""]  # for each open parenthesis, what its items are
     for i, token in enumerate(tokens):
         text, before = token[0].lower(), tokens[i - 1][0].lower() if i else ""
