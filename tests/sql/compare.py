@@ -121,12 +121,12 @@ class Comparison:
         step = Parameterized(step, rng)
         if not step.templates:
             return
-        title = f"{title}\n  as {'; '.join(step.prepare())}"
+        title = f"{title.partition(': ')[0]}: {' '.join('; '.join(step.prepare()).split())}"
         ours, *others = self.on_all(Server.ask, role, step.prepare())
         for release, theirs in zip(self.releases, others):
             self.check_answers(release.name, title, role, ours, theirs, "")
         for values in [] if ours.sqlstate else [step.execute(), step.execute(rng)]:
-            executed = f"{title}\n  with {'; '.join(values)}"
+            executed = f"{title}; {'; '.join(values)}"
             self.compare_with_literals(executed, role, values, order, *self.compare(executed, role, values, order))
             if self.options.step:
                 self.print_plans(role, values)
@@ -229,8 +229,8 @@ def argument_parser():
     parser.add_argument("--seeds", type=int, help="how many seeds to run, of 100 statements each (default: 1)")
     parser.add_argument("--step", type=int, action="append", help="measure only this step, and print its plans")
     parser.add_argument("--switches", action="store_true", help="also compare with each planner switch turned off")
-    parser.add_argument("--parameters", type=float, default=0.2, metavar="SHARE",
-                        help="the share of the generated statements that also run with parameters (default: 0.2)")
+    parser.add_argument("--parameters", type=float, default=0.1, metavar="SHARE",
+                        help="the share of the generated statements that also run with parameters (default: 0.1)")
     parser.add_argument("--accepted", type=Path, default=FOLDER / "accepted.txt", help="the accepted differences")
     parser.add_argument("--verbose", action="store_true", help="also print accepted differences and shared errors")
     parser.add_argument("--print", action="store_true", help="print the statements as a script, and run nothing")

@@ -52,7 +52,7 @@ def each_kind_of_difference_fails_unless_it_is_accepted():
             with contextlib.redirect_stdout(io.StringIO()) as output:
                 comparison.compare_with_parameters(script, ORDINARY, [script], script, random.Random(0))
             within(output.getvalue(), expected)
-            equal(bool(expected), "with EXECUTE" in output.getvalue(), script)
+            equal(bool(expected), "; EXECUTE" in output.getvalue(), script)
         _, work = new.measure(ORDINARY, ["BEGIN", "SELECT n FROM t WHERE id = 7", "ROLLBACK"] * 40)
         assert work.transactions >= 40 and work.requests >= 40, work
 

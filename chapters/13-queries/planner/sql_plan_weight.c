@@ -29,6 +29,7 @@ struct weighing {
 struct usage {
     bool repeated; /* for each row of another part */
     bool optional; /* only if another part has failed to finish within its budget */
+    double pages;  /* a LIMIT above it asks for so many times the rows that were assumed; or 0 */
 };
 
 /* ---- a scan with the values ------------------------------------------------------------------ */
@@ -75,18 +76,30 @@ static void give_values_to_bounds(struct weighing *weighing, struct sql_scan_bou
     }
 }
 
+static double rows_wanted(struct weighing *weighing, struct sql_expr *limit,
+                          struct sql_expr *offset) {
+    const struct sql_datum *count = known(with_values(weighing, limit));
+    const struct sql_datum *skipped = known(with_values(weighing, offset));
+    if (!count) return INFINITY;
+    return larger(0, (double)count->integer + (skipped ? (double)skipped->integer : 0));
+}
+
+static bool has_params(const struct sql_expr *limit, const struct sql_expr *offset) {
+    return sql_expr_any(limit, is_param) || sql_expr_any(offset, is_param);
+}
+
 /* The share of its rows that a scan reads before it has as many as its LIMIT needs. */
-static double share_read(struct weighing *weighing, const struct sql_plan *plan) {
-    const struct sql_expr *filter = plan->scan.filter;
-    const struct sql_datum *limit = known(with_values(weighing, plan->scan.limit));
-    const struct sql_datum *offset = known(with_values(weighing, plan->scan.offset));
-    if (!limit || (filter && filter->kind == SQL_EXPR_CONST)) return 1;
-    double wanted = (double)limit->integer + (offset ? (double)offset->integer : 0);
-    return smaller(1, larger(0, wanted) * (filter ? FILTER_CAUTION : 1) / plan->rows);
+static double share_read(struct weighing *weighing, const struct sql_plan *plan, double pages) {
+    const struct sql_plan_scan *scan = &plan->scan;
+    if (scan->filter && scan->filter->kind == SQL_EXPR_CONST) return 1;
+    double wanted = larger(1, rows_wanted(weighing, scan->limit, scan->offset));
+    if (!has_params(scan->limit, scan->offset)) wanted *= larger(1, pages); /* it was derived */
+    return smaller(1, wanted * (scan->filter ? FILTER_CAUTION : 1) / plan->rows);
 }
 
 /* A copy of the scan with new estimates. */
-static struct sql_plan estimate_again(struct weighing *weighing, const struct sql_plan *plan) {
+static struct sql_plan estimate_again(struct weighing *weighing, const struct sql_plan *plan,
+                                      double pages) {
     struct sql_plan copy = *plan;
     if (plan->scan.points || plan->scan.lookup) return copy; /* the values would change nothing */
     copy.scan.pace = arena_pace(weighing->arena);
@@ -95,7 +108,7 @@ static struct sql_plan estimate_again(struct weighing *weighing, const struct sq
     const struct sql_datum *decided = known(copy.scan.filter);
     if (decided && decided->boolean) copy.scan.filter = NULL;
     planner_estimate(&copy);
-    double share = share_read(weighing, &copy);
+    double share = share_read(weighing, &copy, pages);
     copy.rows *= share;
     copy.cost *= share;
     return copy;
@@ -120,7 +133,7 @@ static void add_scan(struct weighing *weighing, const struct sql_plan *plan, str
                               scan->filter != NULL};
     add_to_shape(weighing, shape, ARRAY_LEN(shape));
     weighing->weight.scans++;
-    struct sql_plan now = estimate_again(weighing, plan);
+    struct sql_plan now = estimate_again(weighing, plan, usage.pages);
     if (usage.repeated) {
         weighing->cost_per_row += now.cost;
     } else if (scan->lookup) {
@@ -138,6 +151,8 @@ static void add_plan(struct weighing *weighing, const struct sql_plan *plan, str
     if (!plan || --weighing->nodes_left < 0) return;
     add_to_shape(weighing, &(uint64_t){plan->kind}, 1);
     if (plan->kind == SQL_PLAN_SCAN) add_scan(weighing, plan, usage);
+    if (plan->kind == SQL_PLAN_LIMIT && has_params(plan->limit.limit, plan->limit.offset))
+        usage.pages = rows_wanted(weighing, plan->limit.limit, plan->limit.offset) / PAGE_ROWS;
     if (plan->kind == SQL_PLAN_SHARED && !plan->shared.last_rows) {
         const struct sql_shared *query = plan->shared.query;
         struct usage shared = usage;

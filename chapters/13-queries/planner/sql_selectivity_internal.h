@@ -6,6 +6,7 @@
 #include "sql_planner_internal.h"
 
 #define FILTER_FRACTION (1.0 / 3.0) /* of a condition about which nothing is known */
+#define PAGE_ROWS 50.0              /* a LIMIT or OFFSET that is not known yet */
 
 static inline double larger(double a, double b) { return a > b ? a : b; }
 static inline double smaller(double a, double b) { return a < b ? a : b; }

@@ -100,6 +100,8 @@ def each_execution_gets_the_plan_for_its_own_values():
                 within(plan(sql, f"EXECUTE {execution}"), expected)
                 equal(rows, sql.query(f"EXECUTE {execution}").value)
         equal((8, 8), plans_used(sql, "skewed"))
+        sql.prepare("groups", "SELECT n, max(s) FROM t GROUP BY n ORDER BY n LIMIT $1")
+        within(plan(sql, "EXECUTE groups(NULL)"), "Seq Scan")
         within(plan(sql, FIND, 7), "Index Cond: (n = 7)")
 
 
