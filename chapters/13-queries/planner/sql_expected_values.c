@@ -9,10 +9,13 @@ static bool is_date_or_time(enum sql_type type) {
 /* Whether the node needs more than its arguments and a clock, or might be expensive. */
 static bool needs_more(const struct sql_expr *node) {
     if (node->kind == SQL_EXPR_CONST) return false;
-    if (!is_date_or_time(node->type)) return true;
+    bool compares_times =
+        node->type == SQL_BOOL && sql_expr_operator(node) && is_date_or_time(node->args[0]->type);
+    if (!is_date_or_time(node->type) && !compares_times) return true;
     if (node->kind != SQL_EXPR_CALL)
-        return node->kind != SQL_EXPR_CAST && node->kind != SQL_EXPR_COALESCE &&
-               node->kind != SQL_EXPR_GREATEST && node->kind != SQL_EXPR_LEAST;
+        return node->kind != SQL_EXPR_CAST && node->kind != SQL_EXPR_CASE &&
+               node->kind != SQL_EXPR_COALESCE && node->kind != SQL_EXPR_GREATEST &&
+               node->kind != SQL_EXPR_LEAST;
     const struct sql_function *function = node->call.function;
     return function->schema || function->rows || function->volatility == SQL_VOLATILE ||
            sql_expr_checked_domain(node);

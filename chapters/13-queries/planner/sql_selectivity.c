@@ -137,9 +137,13 @@ static const struct sql_column_statistics *statistics_for(const struct sql_plan_
     return scan->table->columns[column].statistics;
 }
 
+static bool is_timestamp(enum sql_type type) {
+    return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
+}
+
 /* day < date '2020-01-01' + interval '1 year' casts the column, whose statistics still apply. */
 static const struct sql_expr *strip_date_cast(const struct sql_expr *side) {
-    bool cast = side->kind == SQL_EXPR_CAST && side->type == SQL_TIMESTAMP;
+    bool cast = side->kind == SQL_EXPR_CAST && is_timestamp(side->type);
     return cast && side->args[0]->type == SQL_DATE ? side->args[0] : side;
 }
 
@@ -157,7 +161,7 @@ static const struct sql_expr *upper_end(const struct sql_expr *filter,
 
 /* A timestamp constant as a date, in `room`; anything else as it is. */
 static const struct sql_expr *as_date(const struct sql_expr *value, struct sql_expr *room) {
-    if (!expected_value(value) || value->type != SQL_TIMESTAMP) return value;
+    if (!expected_value(value) || !is_timestamp(value->type)) return value;
     *room = (struct sql_expr){.kind = SQL_EXPR_CONST, .constant = *expected_value(value)};
     room->type = room->constant.type = SQL_DATE;
     room->constant.integer /= US_PER_DAY;
