@@ -70,8 +70,11 @@ def passes_lost_lock(d):
 
 
 def conflict_shows_later(d):
-    return d.call.transaction.is_strict and not d.call.transaction.has_committed and (
-        d.theirs == "40001" or d.only_postgres_waits)
+    transaction = d.call.transaction
+    misses_constraint = d.theirs in ("23502", "23514") and not d.call.sqlstate and \
+        transaction.has_failed_with("40001") and any(call.step.is_change for call in d.history.beside(transaction))
+    return transaction.is_strict and not transaction.has_committed and (
+        d.theirs == "40001" or d.only_postgres_waits or misses_constraint)
 
 
 def lock_moves_snapshot(d):
@@ -298,15 +301,23 @@ def duplicates_share_an_entry(d):
 
 def deferred_check_locks_at_once(d):
     is_deferred = any("DEFERRED" in statement for statement in d.history.schedule.setup)
-    return d.only_cairn_waits and is_deferred and d.step.has("INSERT|UPDATE|DELETE") and d.blocker_has(
-        lambda step: step.has("^LOCK .* IN (ACCESS )?EXCLUSIVE") or step.is_change)
+
+    def writes(step):
+        return step.has("INSERT|UPDATE|DELETE")
+
+    def locks_table(step):
+        return step.has("^LOCK .* IN (ACCESS )?EXCLUSIVE")
+
+    return d.only_cairn_waits and is_deferred and (
+        (writes(d.step) and d.blocker_has(lambda step: locks_table(step) or step.is_change)) or
+        (locks_table(d.step) and d.step.has("parent") and d.blocker_has(lambda step: step.has("(INTO|UPDATE) child"))))
 
 
 def unchanged_key_is_not_checked(d):
     """PostgreSQL checks it if the transaction has written the row before."""
     has_written = any(step.has("(INTO|UPDATE) child") for step in d.own_steps[:-1])
     return d.only_postgres_waits and d.step.has("child .*SET (n|id) ") and has_written and d.blocker_has(
-        lambda step: step.has("^LOCK parent IN (ACCESS )?EXCLUSIVE") or step.is_change)
+        lambda step: step.has("^LOCK parent IN (ACCESS )?EXCLUSIVE|FROM parent.* FOR UPDATE") or step.is_change)
 
 
 def referenced_key_is_refused_at_once(d):

@@ -3,10 +3,12 @@
 After an allowed difference the two servers are in different states. So PostgreSQL then plays the steps once more, in
 the order in which Cairn ended them. In that order nothing may wait: if a step does, two transactions have held
 conflicting locks. Schema changes are left out of it, because they change no row; invariants.py checks their effects."""
+import itertools
+import re
 from typing import NamedTuple
 
 from answers import Answer, ask
-from interleaving.history import WAITS, Call, History
+from interleaving.history import WAITS, Call, History, show_answer
 from interleaving.player import Player
 from interleaving.schedules import Step
 
@@ -63,7 +65,8 @@ class Difference(NamedTuple):
         own = self.postgres.sessions[self.step.session].connection.pid
         locks = ask(self.postgres.observer, "SELECT relname, mode FROM pg_locks JOIN pg_class c ON c.oid = relation "
                     f"WHERE locktype = 'relation' AND granted AND mode <> 'SIReadLock' AND pid <> {own}").rows
-        return {mode for table, mode in locks if self.step.has(table) or self.step.has("CASCADE")}
+        cascades = self.step.has("parent CASCADE")
+        return {mode for table, mode in locks if self.step.has(table) or (cascades and table == "child")}
 
 
 def comparable(state, columns=None):
@@ -93,6 +96,14 @@ def follow(postgres, history, omitted=None):
     return None
 
 
+def is_skipped_by_new_key(history, call):
+    """DO NOTHING has met a unique key that a successful change of its table has added."""
+    table = re.match(r"INSERT INTO (\w+)", call.step.text)
+    return bool(table) and not call.sqlstate and show_answer(call.answer) == "INSERT 0 0" and any(
+        change.step.is_change and change.step.has("UNIQUE") and change.step.has(table[1]) and
+        change.transaction.has_committed and change.sent <= call.ended for change in history.calls)
+
+
 def step_in_replay(history, call):
     """What stands for the call, or None. Timeouts, deadlocks and new constraints fail it in the same way again."""
     step = call.step
@@ -100,7 +111,7 @@ def step_in_replay(history, call):
         return step if step.has("advisory_(un)?lock") and not call.sqlstate else None
     if step.has("^SET"):
         return None
-    is_left_out = step.is_change and not step.has("^TRUNCATE")
+    is_left_out = (step.is_change and not step.has("^TRUNCATE")) or is_skipped_by_new_key(history, call)
     if call.sqlstate in INTERRUPTIONS or history.source_of_violation(call) or (is_left_out and call.sqlstate):
         rollback = "ROLLBACK; " if step.text == "COMMIT" else ""
         return Step(step.session, f"{rollback}DO $$BEGIN RAISE SQLSTATE '{call.sqlstate}'; END$$")
@@ -112,9 +123,19 @@ def in_order_of_ending(history):
     return sorted(history.endings, key=lambda call: (call.ended, call.sqlstate not in INTERRUPTIONS, call.has_waited))
 
 
-def replay(postgres, history):
-    """The first Difference if PostgreSQL gets each step when Cairn had ended it."""
-    for call in in_order_of_ending(history):
+def orders_of_waiters(difference):
+    """The step may have waited, and ended in the same round as others that waited. They ran concurrently, so each
+    order of them is a possible order of the history."""
+    calls = in_order_of_ending(difference.history)
+    waiters = [call for call in calls if call.has_waited and call.ended == difference.call.ended]
+    if difference.call in waiters and len(waiters) > 1:
+        for order in map(iter, itertools.permutations(waiters)):
+            yield [next(order) if call in waiters else call for call in calls]
+
+
+def replay(postgres, history, order=None):
+    """The first Difference if PostgreSQL gets each step when Cairn had ended it, or in the given order."""
+    for call in order or in_order_of_ending(history):
         if step := step_in_replay(history, call):
             postgres.send(step)
             theirs = postgres.history.calls[-1]

@@ -110,7 +110,21 @@ class ComparingJudge(Judge):
         self.postgres.history = their_history  # for the report
         return not remaining or remaining.round > difference.round
 
+    def is_due_to_race(self, difference):
+        """Whether the servers agree on every answer and row if steps that one release woke take turns."""
+        history, their_history = difference.history, self.postgres.history
+        for order in comparison.orders_of_waiters(difference):
+            self.postgres.begin(history.schedule, USUAL)
+            if not comparison.replay(self.postgres, history, order) and \
+                    not comparison.differing_tables(self.postgres, history, comparison.FIRST_COLUMNS):
+                return True
+        self.postgres.history = their_history  # for the report
+        return False
+
     def conclude(self, history, difference, reasons, columns=None):
+        if difference and not difference.only_cairn_waits and not difference.call.sqlstate and \
+                self.is_due_to_race(difference):
+            return Verdict(None, [*reasons, "several waiters race"], history, self.postgres.history)
         finding = finding_of(difference) if difference else None
         if not difference and (tables := comparison.differing_tables(self.postgres, history, columns)):
             ours, theirs = (show_answer(each.contents[tables[0]]) for each in (history, self.postgres.history))
