@@ -13,7 +13,7 @@
 #include "sql_keywords.h"
 
 enum { CHOICES_MAX = 200 };
-enum source { NO_NAMES, RELATIONS, COLUMNS, SCHEMAS, FUNCTIONS, ROLES, DATABASES };
+enum source { NO_NAMES, RELATIONS, COLUMNS, SCHEMAS, FUNCTIONS, ROLES, DATABASES, SETTINGS };
 
 static const struct rule {
     const char *after; /* words; ; is the start of a statement */
@@ -35,26 +35,29 @@ static const struct rule {
     {"insert", NO_NAMES, "into", ""},
     {"delete", NO_NAMES, "from", ""},
     {"order group", NO_NAMES, "by", ""},
-    {"from join", RELATIONS, "", "rvm"},
-    {"into update table truncate copy references \\copy \\dt", RELATIONS, "", "r"},
+    {"if", NO_NAMES, "exists not", ""},
+    {"csv", NO_NAMES, "delimiter encoding header null quote", ""},
+    {"from join exists", RELATIONS, "", "rvm"},
+    {"into update table truncate analyze lock copy references \\copy \\dt", RELATIONS, "", "r"},
     {"view \\dv \\dm", RELATIONS, "", "vm"},
     {"index \\di", RELATIONS, "", "i"},
     {"sequence \\ds", RELATIONS, "", "S"},
     {"\\d", RELATIONS, "", "rvmiS"},
     {"schema \\dn", SCHEMAS, "", ""},
     {"function \\df", FUNCTIONS, "", ""},
-    {"role user \\du", ROLES, "", ""},
+    {"role user to \\du", ROLES, "", ""},
     {"database \\c \\connect \\l", DATABASES, "", ""},
+    {"show reset", SETTINGS, "", ""},
     {"\\x \\timing", NO_NAMES, "auto off on", ""},
     {"on", COLUMNS, "conflict", "rm"},
     {"select distinct where having and or not by set returning column ( , = < >", COLUMNS, "", ""},
     {NULL, COLUMNS,
-     "add alter and desc drop from group having join left limit order rename returning select set "
+     "add alter and desc drop from group having join left limit order rename returning set "
      "values where",
      ""}};
 
 #define SPELLING(name, spelling, class, label) spelling " "
-static const char all_keywords[] = SQL_KEYWORD_LIST(SPELLING);
+static const char all_keywords[] = SQL_KEYWORD_LIST(SPELLING) "count csv";
 
 /* ---- words ----------------------------------------------------------------------------------- */
 
@@ -151,7 +154,8 @@ static void append_column_query(struct buf *sql, struct slice text, struct slice
 
 static void append_relation_query(struct buf *sql, const char *kinds, struct slice word) {
     bool is_qualified = word.len > 0 && memchr(word.data, '.', word.len) != NULL;
-    bool with_system = word.len > 1 && (matches("pg_", slice_of(word.data, 2)) || word.len > 4);
+    bool with_system = is_qualified || slice_has_prefix(word, SLICE_LITERAL("pg")) ||
+                       slice_has_prefix(word, SLICE_LITERAL("information_"));
     buf_printf(
         sql,
         "(SELECT CASE WHEN %s THEN pg_catalog.quote_ident(nspname) || '.' || "
@@ -169,7 +173,8 @@ static bool add_names(struct prompt *prompt, struct buf *found, const struct rul
         [SCHEMAS] = "(SELECT pg_catalog.quote_ident(nspname) FROM pg_catalog.pg_namespace)",
         [FUNCTIONS] = "(SELECT pg_catalog.quote_ident(proname) FROM pg_catalog.pg_proc)",
         [ROLES] = "(SELECT pg_catalog.quote_ident(rolname) FROM pg_catalog.pg_roles)",
-        [DATABASES] = "(SELECT pg_catalog.quote_ident(datname) FROM pg_catalog.pg_database)"};
+        [DATABASES] = "(SELECT pg_catalog.quote_ident(datname) FROM pg_catalog.pg_database)",
+        [SETTINGS] = "(SELECT lower(name) FROM pg_catalog.pg_settings)"};
     struct buf sql = BUF_INIT;
     buf_append_string(&sql, "SELECT DISTINCT name FROM (");
     if (rule->source == COLUMNS) append_column_query(&sql, text, word);
@@ -232,6 +237,8 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
     struct slice before = slice_of(text.data, cursor), line = scan_blanks(result->before);
     struct slice word = take_last_name(&before, mark == '"');
     struct slice previous = take_last_token(&before);
+    if (is_listed(previous, "set") && scan_blanks(before).len == 0) /* not UPDATE's */
+        previous = SLICE_LITERAL("show");
     const struct rule *rule = rules;
     while (rule->after != NULL && previous.len > 0 && !is_listed(previous, rule->after))
         rule++;
@@ -253,7 +260,8 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
         add_words(&found, rule->keywords, word);
         if (rule->source != NO_NAMES && (rule->after != NULL || found.len == 0))
             has_names = add_names(prompt, &found, rule, text, word);
-        if (found.len == 0 && word.len > 0 && rule->source != RELATIONS)
+        if (found.len == 0 && word.len > 0 && scan_peek(previous) != '\\' &&
+            !is_listed(previous, "from join into"))
             add_words(&found, all_keywords, word);
     }
     const char *end = mark == '\'' ? "' " : " ";
