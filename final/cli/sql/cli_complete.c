@@ -90,6 +90,21 @@ static bool is_listed(struct slice word, const char *list) {
     return false;
 }
 
+/* Whether the line ends with the file of a backslash command. If so, sets `file`. */
+static bool ends_with_file(struct slice line, char mark, struct slice *file) {
+    struct slice rest = line;
+    while (rest.len > 0 && strchr(" '", rest.data[rest.len - 1]) == NULL)
+        rest.len--;
+    struct slice name = slice_from(line, rest.len);
+    if (mark == '\'' && rest.len > 0) rest.len--;
+    struct slice previous = take_last_token(&rest);
+    bool is_file = slice_has_prefix(line, SLICE_LITERAL("\\copy"))
+                       ? is_listed(previous, "from to") && (mark == '\'' || mark == '-')
+                       : is_listed(previous, "\\i \\include \\e \\edit");
+    if (is_file) *file = name;
+    return is_file;
+}
+
 static bool matches(const char *candidate, struct slice word) {
     for (size_t i = 0; i < word.len; i++) {
         if (word.data[i] == '"') continue;
@@ -242,18 +257,9 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
     const struct rule *rule = rules;
     while (rule->after != NULL && previous.len > 0 && !is_listed(previous, rule->after))
         rule++;
-    struct slice path = line; /* a file's name, and what stands before it */
-    while (path.len > 0 && strchr(" '", path.data[path.len - 1]) == NULL)
-        path.len--;
-    struct slice file = slice_from(line, path.len);
-    if (mark == '\'' && path.len > 0) path.len--;
-    previous = take_last_token(&path);
-    bool is_file = slice_has_prefix(line, SLICE_LITERAL("\\copy"))
-                       ? is_listed(previous, "from to") && (mark == '\'' || mark == '-')
-                       : is_listed(previous, "\\i \\include \\e \\edit");
     bool has_names = true;
-    if (is_file) {
-        add_files(&found, word = file);
+    if (ends_with_file(line, mark, &word)) {
+        add_files(&found, word);
     } else if (scan_peek(word) == '\\') {
         add_words(&found, prompt_help, word);
     } else if (mark != '\'' && word.len <= line.len) {
@@ -272,7 +278,7 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
     buf_deinit(&found);
 }
 
-/* A tab is text in COPY data, strings and comments, and as indentation. */
+/* A tab is text in COPY data, strings and block comments, and as indentation. */
 bool prompt_complete(void *arg, struct terminal_completion *result) {
     struct prompt *prompt = arg;
     struct slice line = scan_blanks(result->before);
