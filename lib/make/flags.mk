@@ -2,7 +2,7 @@
 
 OPTIMIZE      := -O2 -g
 OPTIMIZE.asan := -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
-OPTIMIZE.tsan := -O1 -g -fno-omit-frame-pointer -fsanitize=thread
+OPTIMIZE.tsan := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread
 OPTIMIZE.cov  := -O0 -g --coverage
 ifneq ($(VARIANT),)
 OPTIMIZE := $(or $(OPTIMIZE.$(VARIANT)),$(error VARIANT is asan, tsan or cov))

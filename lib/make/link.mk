@@ -31,6 +31,8 @@ LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(CLIENT_ONLY
 WHOLE_LIBS := $(call upto,PKG_LIBS,$(TOP)) $(PKG_LIBS.final)
 # Programs whose speed matters link RocksDB statically where that is possible (deps.sh says why).
 FAST_LIBS := $(if $(ROCKSDB_STATIC),$(patsubst -lrocksdb,$(ROCKSDB_STATIC),$(WHOLE_LIBS)),$(WHOLE_LIBS))
+# ThreadSanitizer can ignore calls from RocksDB only if it is a shared library.
+FAST_LIBS := $(if $(filter tsan,$(VARIANT)),$(WHOLE_LIBS),$(FAST_LIBS))
 # The server uses jemalloc (final/server/cairnd.c says why), but a sanitizer brings its own allocator.
 OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 

@@ -189,8 +189,9 @@ def excerpt(lines):
 def sanitizer_logs(build, prefix):
     """The environment that sends the reports of instrumented programs to files. A node's exit status would not show
     them: tests kill nodes, and ThreadSanitizer goes on after a report."""
-    # RocksDB is not instrumented: TSan would see its calls of memcpy, but not the atomics that order them.
-    options = {"asan": {"ASAN_OPTIONS": "", "UBSAN_OPTIONS": ""}, "tsan": {"TSAN_OPTIONS": "ignore_interceptors_accesses=1"}}
+    # Without io_sync=0, TSan takes a write to any file and a later read of any other for synchronization.
+    tsan = f"io_sync=0:suppressions='{os.path.dirname(os.path.abspath(__file__))}/tsan.supp'"
+    options = {"asan": {"ASAN_OPTIONS": "", "UBSAN_OPTIONS": ""}, "tsan": {"TSAN_OPTIONS": tsan}}
     return {name: f"{own}:{os.environ.get(name, '')}:log_path={prefix}"
             for name, own in options.get(os.path.basename(build), {}).items()}
 

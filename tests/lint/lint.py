@@ -120,7 +120,7 @@ def visible_layers(path):
         return ["lib", *chapters[:chapters.index(directory) + 1]]
     beside = ["final"] if directory.startswith("final") else \
         ["tests/harness", "final", directory, directory.removesuffix("/reference")]
-    if directory in ("tests/final", "tests/sim"):  # as in tests/suites.mk
+    if directory in ("tests/final", "tests/race", "tests/sim"):  # as in tests/suites.mk
         beside.append("tests/sim/helpers")
     return ["lib", *chapters, *beside]
 
