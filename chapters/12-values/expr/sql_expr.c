@@ -460,6 +460,17 @@ static struct sql_expr *fold_case(struct sql_expr *expr) {
     return kept == 1 ? otherwise : expr;
 }
 
+/* Drops NULLs. If the first argument that remains is a constant, no other is ever evaluated. */
+static struct sql_expr *fold_coalesce(struct sql_expr *expr) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        struct sql_expr *arg = expr->args[i];
+        if (arg->kind != SQL_EXPR_CONST || !arg->constant.is_null) expr->args[kept++] = arg;
+    }
+    expr->arg_count = kept > 0 ? kept : 1;
+    return kept <= 1 || expr->args[0]->kind == SQL_EXPR_CONST ? expr->args[0] : expr;
+}
+
 /* A strict function of a NULL is NULL, whatever its other arguments are. */
 static bool is_null_call(const struct sql_expr *expr) {
     bool strict = expr->kind == SQL_EXPR_CAST;
@@ -525,6 +536,7 @@ static struct sql_expr *fold(struct arena *arena, struct pace *pace, struct sql_
     }
     if (expr->kind == SQL_EXPR_AND || expr->kind == SQL_EXPR_OR) expr = fold_and_or(arena, expr);
     if (expr->kind == SQL_EXPR_CASE) expr = fold_case(expr);
+    if (expr->kind == SQL_EXPR_COALESCE) expr = fold_coalesce(expr);
     if (is_null_call(expr)) return make_constant(arena, expr, sql_datum_null(expr->type));
     bool done = expr->kind == SQL_EXPR_CONST || !is_constant(expr);
     return done ? expr : fold_to_constant(arena, pace, expr);

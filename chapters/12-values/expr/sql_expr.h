@@ -239,7 +239,8 @@ struct sql_expr *sql_expr_copy(struct arena *arena, const struct sql_expr *expr)
 void sql_expr_substitute_param(struct sql_expr *param, const struct sql_datum *values);
 
 /* Replaces constant parts by their values, in place. A part that fails (1/0) is left as it is, so
- * that the error comes when, and only if, it is evaluated. AND, OR and CASE drop decided parts. */
+ * that the error comes when, and only if, it is evaluated. AND, OR, CASE and COALESCE drop decided
+ * parts. */
 struct sql_expr *sql_expr_fold(struct arena *arena, struct sql_expr *expr);
 /* Whether this node may convert a value to or from text according to DateStyle or IntervalStyle. */
 bool sql_expr_node_follows_styles(const struct sql_expr *expr);

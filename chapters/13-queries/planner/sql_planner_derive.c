@@ -117,11 +117,60 @@ static bool is_safe_test(const struct sql_expr *expr) {
     return constants + 1 == expr->arg_count;
 }
 
+/* The constant that a conjunct equates with this column, in the same type; or NULL. */
+static struct sql_expr *known_value(const struct planner *planner, const struct sql_expr *column) {
+    if (!planner_step(planner, planner->conjunct_count)) return NULL;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        const struct sql_expr *expr = planner->conjuncts[i].expr;
+        if (!planner_is_hashable(expr) || !is_safe_test(expr)) continue;
+        struct comparison test = planner_comparison(expr);
+        enum sql_type type = test.value->type;
+        if (sql_expr_equal(test.side, sql_expr_strip_widening(column)) &&
+            (type == column->type ||
+             (sql_type_is_integer(type) && sql_type_is_integer(column->type))))
+            return test.value;
+    }
+    return NULL;
+}
+
+/* `a op b` as a filter for one relation, if the other side has a known value; or NULL. */
+static struct sql_expr *compare_with_known(struct planner *planner, const char *op,
+                                           struct sql_expr *a, struct sql_expr *b,
+                                           relation_set relation) {
+    struct sql_build build = {.arena = planner->arena};
+    struct sql_error ignored = {0};
+    struct sql_expr *test = NULL, **other = planner_relations(a) == relation ? &b : &a;
+    *other = known_value(planner, *other);
+    if (!*other ||
+        sql_build_operator(&build, slice_of_string(op), a, b, 0, &test, &ignored) != STATUS_OK)
+        return NULL;
+    return planner_relations(test) == relation && is_safe_test(test) ? test : NULL;
+}
+
+/* With u.x = 5, t.a = u.x implies t.a = 5, and u.x IN (t.a, t.b) implies t.a = 5 OR t.b = 5. */
+static struct sql_expr *carry_constant(struct planner *planner, const struct sql_expr *expr,
+                                       relation_set relation) {
+    bool in = expr->kind == SQL_EXPR_IN && !expr->negated && !expr->quantified.test;
+    const char *op = in ? "=" : sql_expr_operator(expr);
+    if (!op || !strstr("<= >=", op) || (planner_relations(expr) & relation) == 0) return NULL;
+    uint32_t count = expr->arg_count - 1;
+    struct sql_expr **tests = ARENA_ARRAY(planner->arena, struct sql_expr *, count);
+    for (uint32_t i = 0; i < count; i++) {
+        tests[i] = compare_with_known(planner, op, expr->args[0], expr->args[i + 1], relation);
+        if (!tests[i]) return NULL;
+    }
+    struct sql_expr *filter = planner_and(planner, tests, count);
+    if (count > 1) filter->kind = SQL_EXPR_OR;
+    return filter;
+}
+
 /* What a tree of ANDs and ORs implies for one relation alone; NULL: nothing. */
 static struct sql_expr *implied_filter(struct planner *planner, struct sql_expr *expr,
                                        relation_set relation) {
-    if (expr->kind != SQL_EXPR_AND && expr->kind != SQL_EXPR_OR)
-        return planner_relations(expr) == relation && is_safe_test(expr) ? expr : NULL;
+    if (expr->kind != SQL_EXPR_AND && expr->kind != SQL_EXPR_OR) {
+        if (planner_relations(expr) != relation) return carry_constant(planner, expr, relation);
+        return is_safe_test(expr) ? expr : NULL;
+    }
     struct sql_expr **parts = NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
@@ -154,7 +203,6 @@ void planner_derive(struct planner *planner) {
     if (planner->select->relation_count < 2 || planner->conjunct_count > DERIVED_MAX) return;
     for (uint32_t i = 0; i < planner->conjunct_count && planner->conjunct_count < limit; i++) {
         const struct sql_expr *condition = planner->conjuncts[i].expr;
-        if (condition->kind == SQL_EXPR_OR) derive_from_or(planner, planner->conjuncts[i]);
         int column = compared_column(condition);
         if (column < 0) continue;
         for (uint32_t j = 0; j < planner->conjunct_count; j++) {
@@ -163,5 +211,11 @@ void planner_derive(struct planner *planner) {
             derive(planner, condition, column, sides[0], sides[1]);
             derive(planner, condition, column, sides[1], sides[0]);
         }
+    }
+    /* The ORs come last, when all constants are known. */
+    for (uint32_t i = 0; i < planner->conjunct_count && planner->conjunct_count < limit; i++) {
+        enum sql_expr_kind kind = planner->conjuncts[i].expr->kind;
+        if (kind == SQL_EXPR_OR || kind == SQL_EXPR_IN)
+            derive_from_or(planner, planner->conjuncts[i]);
     }
 }

@@ -13,7 +13,7 @@ enum { MERGED_RELATIONS_MAX = PLANNER_RELATIONS_MAX / 2 }; /* unnested queries n
 struct merge {
     struct arena *arena;
     uint32_t relation;                /* the query's number: its first relation gets that */
-    uint32_t second;                  /* the number that its second relation gets */
+    const uint32_t *numbers;          /* by old number: the new one */
     const struct bound_select *query; /* with the new numbers; NULL while it is given them */
     bool *seen;                       /* by output: the block uses it */
     bool fills_nulls; /* one that is used may be a value where all columns are NULL */
@@ -25,8 +25,7 @@ struct merge {
 /* ---- a block in other terms ------------------------------------------------------------------ */
 
 static uint32_t new_number(const struct merge *merge, uint32_t relation) {
-    if (merge->query) return relation;
-    return relation == 0 ? merge->relation : merge->second + relation - 1;
+    return merge->query ? relation : merge->numbers[relation];
 }
 
 /* An output with a query in it is not doubled: one copy might become a join, and the other not. */
@@ -100,10 +99,24 @@ static struct bound_select rewrite_block(struct merge *merge, const struct bound
     return out;
 }
 
+void planner_renumber(struct arena *arena, struct bound_select *select) {
+    relation_set kept = planner_from_relations(&select->from);
+    uint32_t *numbers = ARENA_ARRAY(arena, uint32_t, select->relation_count), count = 0;
+    struct bound_relation *relations =
+        ARENA_ARRAY(arena, struct bound_relation, select->relation_count);
+    for (uint32_t i = 0; i < select->relation_count; i++) {
+        numbers[i] = count;
+        if (kept >> i & 1) relations[count++] = select->relations[i];
+    }
+    *select = rewrite_block(&(struct merge){.arena = arena, .numbers = numbers}, select);
+    select->relations = relations;
+    select->relation_count = count;
+}
+
 /* ---- merging --------------------------------------------------------------------------------- */
 
 /* Volatile calls would be made for other rows, and LATERAL waits for relations as they are. */
-static bool may_change(const struct bound_select *select) {
+bool planner_may_renumber(const struct bound_select *select) {
     for (uint32_t i = 0; i < select->relation_count; i++) {
         const struct bound_relation *relation = &select->relations[i];
         if (relation->kind == BOUND_SET || relation->kind == BOUND_FUNCTION) return false;
@@ -113,8 +126,8 @@ static bool may_change(const struct bound_select *select) {
 }
 
 static bool is_plain(const struct bound_select *query) {
-    bool plain = may_change(query) && !query->grouped && !query->windowed && !query->distinct &&
-                 query->order_count == 0 && !query->limit && !query->offset;
+    bool plain = planner_may_renumber(query) && !query->grouped && !query->windowed &&
+                 !query->distinct && query->order_count == 0 && !query->limit && !query->offset;
     for (uint32_t i = 0; i < query->output_count && plain; i++)
         plain = !planner_has_rows(query->outputs[i].expr);
     return plain;
@@ -127,7 +140,10 @@ __attribute__((noinline)) static void merge_query(struct arena *arena, struct bo
                                                   const struct bound_select *query) {
     uint32_t count = select->relation_count + query->relation_count - 1;
     if (count > MERGED_RELATIONS_MAX) return;
-    struct merge merge = {.arena = arena, .relation = relation, .second = select->relation_count};
+    uint32_t *numbers = ARENA_ARRAY(arena, uint32_t, query->relation_count);
+    for (uint32_t i = 0; i < query->relation_count; i++)
+        numbers[i] = i == 0 ? relation : select->relation_count + i - 1;
+    struct merge merge = {.arena = arena, .relation = relation, .numbers = numbers};
     struct bound_select renumbered = rewrite_block(&merge, query);
     struct bound_relation *relations = ARENA_ARRAY(arena, struct bound_relation, count);
     memcpy(relations, select->relations, sizeof(*relations) * select->relation_count);
@@ -147,7 +163,7 @@ enum status planner_merge(struct arena *arena, struct bound_select *select,
     uint32_t count = select->relation_count;
     /* Asked again and again for all rows of one query, a block had better keep these. */
     bool keeps = select->correlated && count == 1 && select->from.conjunct_count == 0;
-    if (keeps || count > MERGED_RELATIONS_MAX || !may_change(select)) return STATUS_OK;
+    if (keeps || count > MERGED_RELATIONS_MAX || !planner_may_renumber(select)) return STATUS_OK;
     if (select->sets) return STATUS_OK; /* different keys could become equal expressions */
     TRY(sql_stack_check(error));
     for (uint32_t i = 0; i < count; i++) {

@@ -203,6 +203,9 @@ enum status planner_narrow(struct planner *planner, uint32_t relation,
         TRY(sql_arena_check(arena, planner->error));
     }
     if (query) drop_outputs(arena, query, planner->needed[relation]);
+    for (uint32_t i = 0; query && i < planner->conjunct_count; i++)
+        if (planner->conjuncts[i].relations == (relation_set)1 << relation)
+            planner_derive_limit(planner, query, planner->conjuncts[i].expr);
     if (query) planner_sink_limit(planner, query, NULL);
     for (uint32_t i = 0; set && set->kind == AST_UNION && set->all && i < set->count; i++) {
         drop_outputs(arena, set->queries[i], planner->needed[relation]);

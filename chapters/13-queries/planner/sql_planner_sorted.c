@@ -15,7 +15,7 @@ static bool has_one_row_per_input(const struct bound_select *select) {
     return !select->grouped && !select->distinct && !select->windowed;
 }
 
-static bool may_have_join(const struct bound_select *select) {
+bool planner_may_have_join(const struct bound_select *select) {
     for (uint32_t i = 0; i < select->from.conjunct_count; i++)
         if (!planner_may_copy(select->from.conjuncts[i])) return true;
     return select->relation_count > 1;
@@ -121,7 +121,7 @@ void planner_order_groups(struct planner *planner, const struct planned *input,
         aggregate->aggregate.order_count = count - runs.count;
     }
     struct sql_plan_order order = sql_plan_order(planner->arena, input->plan);
-    bool is_unchanged = order.promised && runs.count == 0 && !may_have_join(select);
+    bool is_unchanged = order.promised && runs.count == 0 && !planner_may_have_join(select);
     if (is_unchanged || sql_plan_order_has(order, keys, count)) return;
     aggregate->left = planner_sort(planner, input->plan, keys, count);
     aggregate->left->sort.presorted = runs;
@@ -132,7 +132,7 @@ void planner_order_groups(struct planner *planner, const struct planned *input,
 void planner_inherit_order(struct arena *arena, struct bound_select *select) {
     if (select->grouped) find_sorted_inputs(arena, select);
     if (!select->limit || select->order_count > 0 || select->tests_exists || select->fickle ||
-        select->lock_count > 0 || !has_one_row_per_input(select) || !may_have_join(select))
+        select->lock_count > 0 || !has_one_row_per_input(select) || !planner_may_have_join(select))
         return;
     int sorted = sorted_relation(select, &select->from);
     if (sorted < 0) return;

@@ -48,6 +48,7 @@ static enum status keep_inner(struct sql_session *session, const struct sql_prep
     prepared->type_count = (uint32_t)named->type_count;
     if (whole->kind == AST_DECLARE) { /* it has the parameters of the DECLARE, and no others */
         prepared->simple = true;
+        prepared->for_cursor = !named->scroll && !named->hold;
         prepared->type_count = outer->type_count;
         prepared->type_oids =
             arena_dup(&prepared->syntax, outer->type_oids, outer->type_count * sizeof(*oids));

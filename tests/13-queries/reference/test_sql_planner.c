@@ -584,3 +584,13 @@ TEST("4", 0, the_checker_refuses_broken_plans) {
     assert_non_null(strstr(verdict(&fixture, &above), "cached rows depend on an outer row"));
     sql_fixture_deinit(&fixture);
 }
+
+TEST("4", 0, a_unique_index_that_is_being_built_removes_no_join) {
+    const char *query = "select t.a from t left join v on v.a = t.a";
+    struct sql_fixture fixture;
+    sql_fixture_init(&fixture, "create table t (a int primary key); create table v (a int unique)");
+    assert_int_equal(SQL_PLAN_SCAN, plan_of(&fixture, query)->kind);
+    ((struct sql_index *)fixture.tables.tables[1]->indexes)[1].state = SQL_WRITE_ONLY;
+    assert_int_equal(SQL_PLAN_HASH_JOIN, plan_of(&fixture, query)->left->kind);
+    sql_fixture_deinit(&fixture);
+}

@@ -1,6 +1,6 @@
 /* test_sql_plan_shapes.c - how many requests and rows a query takes.
- * tests/sql/scripts/queries/plan_shapes.sql compares the answers of such queries with
- * PostgreSQL's. */
+ * plan_shapes.sql and plan_rules.sql in tests/sql/scripts/queries compare the answers of such
+ * queries with PostgreSQL's. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -291,4 +291,187 @@ SQL_TEST("8", 0, a_null_compared_with_an_empty_array_does_not_make_an_outer_join
                   "SELECT a FROM one LEFT JOIN empty ON true "
                   "WHERE (d = ANY (ARRAY(SELECT 1 FROM empty))) IS NOT NULL",
                   "7");
+}
+
+/* ---- rules that spare a query most of its rows ----------------------------------------------- */
+
+static bool plan_has(struct client *client, const char *part, const char *query) {
+    char *explain = mem_printf("EXPLAIN (COSTS off) %s", query);
+    query_succeeds(client, explain);
+    mem_free(explain);
+    return strstr((const char *)client->printer.out.data, part) != NULL;
+}
+
+SQL_TEST("8", 0, a_coalesce_with_a_constant_bounds_a_scan) {
+    fill(client);
+    assert_true(plan_has(client, "Cond: (k = 7)", "SELECT v FROM t WHERE k = coalesce(7, k)"));
+    assert_true(plan_has(client, "Cond: (k = 7)", "SELECT v FROM t WHERE coalesce(NULL, k) = 7"));
+}
+
+SQL_TEST("8", 0, sort_keys_are_folded_before_an_index_is_chosen) {
+    fill(client);
+    expect_few_rows(client, 200, "SELECT v FROM t ORDER BY CASE WHEN 1 = 2 THEN v END, k LIMIT 5");
+    expect_few_rows(client, 200, "SELECT v FROM t ORDER BY CASE 'k' WHEN 'k' THEN k END LIMIT 5");
+    assert_false(plan_has(client, "Sort", "SELECT v FROM t ORDER BY 1 + 1, k DESC LIMIT 5"));
+    assert_false(plan_has(client, "Sort", "SELECT v FROM t ORDER BY NULL::int LIMIT 5"));
+    expect_few_rows(client, 200,
+                    "SELECT k, count(*) FROM t GROUP BY k "
+                    "ORDER BY CASE WHEN false THEN count(*) END, coalesce(NULL, k) LIMIT 5");
+}
+
+/* PostgreSQL 15 drops this key, and returns the rows unsorted. */
+SQL_TEST("8", 0, a_constant_key_of_a_grouping_set_is_still_sorted_by) {
+    fill(client);
+    query_returns(client,
+                  "SELECT 1 + 1 a, v FROM t WHERE id < 2 GROUP BY ROLLUP (a), v "
+                  "ORDER BY a DESC, v",
+                  "null|0 null|1 2|0 2|1");
+}
+
+SQL_TEST("8", 0, a_constant_is_carried_into_an_or) {
+    fill(client);
+    expect_few_rows(client, 10,
+                    "SELECT * FROM t a, t b WHERE a.id = 77 AND (b.k = a.id OR b.id = a.id)");
+    expect_few_rows(client, 10, "SELECT * FROM t a, t b WHERE a.id IN (b.k, b.id) AND a.id = 77");
+    expect_few_rows(client, 10,
+                    "SELECT * FROM t a LEFT JOIN t b ON b.k = a.id OR b.id = a.id WHERE a.id = 77");
+    expect_few_rows(client, 10,
+                    "SELECT * FROM t a, t b, t c "
+                    "WHERE (b.k = a.id OR b.id = a.id) AND a.id = c.id AND c.id = 77::int8");
+}
+
+#define BOTH "(SELECT id, v FROM t UNION ALL SELECT k, id FROM t) s"
+
+SQL_TEST("8", 0, a_join_with_a_union_stops_early_in_each_arm) {
+    fill(client);
+    expect_few_rows(client, 200,
+                    "SELECT s.id, p.v FROM " BOTH
+                    " JOIN t p ON p.id = s.v ORDER BY 1 DESC LIMIT 5");
+    expect_few_rows(client, 200,
+                    "SELECT s.id, p.v FROM " BOTH
+                    " LEFT JOIN t p ON p.id = s.v ORDER BY s.id, s.v LIMIT 5 OFFSET 5");
+}
+
+SQL_TEST("8", 0, a_union_whose_arms_cannot_stop_early_is_joined_once) {
+    fill(client);
+    assert_false(plan_has(client, "->  Limit",
+                          "SELECT p.v, s.v + p.k FROM " BOTH
+                          " JOIN t p ON p.id = s.v ORDER BY 2 LIMIT 5"));
+}
+
+static uint64_t cursor_requests(struct client *client, const char *query, const char *fetch) {
+    const uint64_t *value =
+        &metrics_counter(sql_solo_metrics(client->fixture->solo), "cairn_store_commands_total", "")
+             ->value;
+    char *script = mem_printf("BEGIN; DECLARE c CURSOR FOR %s; FETCH %s c; COMMIT", query, fetch);
+    query_succeeds(client, script); /* fills the catalog cache */
+    uint64_t before = *value;
+    query_succeeds(client, script);
+    mem_free(script);
+    return *value - before;
+}
+
+SQL_TEST("8", 0, a_sorted_cursor_reads_only_what_is_fetched) {
+    const char *join = "SELECT a.id, b.v FROM t a JOIN t b ON b.id = a.k ORDER BY a.id";
+    fill(client);
+    assert_in_range(cursor_requests(client, join, "20"), 1, 3);
+    assert_in_range(cursor_requests(client, "SELECT * FROM t ORDER BY k, v", "20"), 1, 3);
+    assert_in_range(cursor_requests(client, join, "ALL"), 1, 30);
+}
+
+SQL_TEST("8", 0, a_cursor_does_not_take_a_request_for_each_row) {
+    const char *many = "SELECT a.id, b.v FROM t a JOIN t b ON b.k = a.id ORDER BY a.id";
+    fill(client);
+    assert_in_range(cursor_requests(client, many, "ALL"), 1, 30);
+}
+
+SQL_TEST("8", 0, a_volatile_output_does_not_prevent_an_early_stop) {
+    fill(client);
+    query_succeeds(client, "CREATE SEQUENCE s");
+    expect_few_rows(client, 200, "SELECT id, random() FROM t ORDER BY k DESC, v LIMIT 5");
+    assert_true(plan_has(client, "Incremental", "SELECT random() FROM t ORDER BY k, v LIMIT 5"));
+    expect_few_rows(
+        client, 200,
+        "SELECT nextval('s') FROM t a JOIN t b ON b.id = a.k ORDER BY a.k, b.v LIMIT 5");
+}
+
+SQL_TEST("8", 0, a_bound_on_row_number_limits_the_scan) {
+    fill(client);
+    expect_few_rows(client, 200,
+                    "SELECT * FROM (SELECT v, row_number() OVER (ORDER BY id) n FROM t) s "
+                    "WHERE n BETWEEN 21 AND 40");
+    expect_few_rows(client, 200,
+                    "WITH s AS (SELECT v, rank() OVER (ORDER BY k DESC) n FROM t ORDER BY k DESC) "
+                    "SELECT * FROM s WHERE n = 5");
+}
+
+SQL_TEST("8", 0, an_unused_left_join_is_removed) {
+    static const char *const queries[] = {
+        "SELECT a.v FROM t a LEFT JOIN t b ON b.id = a.k",
+        "SELECT count(*) FROM t a LEFT JOIN t b ON b.id = a.k LEFT JOIN t c ON c.id = b.v",
+        "SELECT a.v FROM t b RIGHT JOIN t a ON b.id = a.k AND b.v > 3 WHERE true OR b.v = 1",
+        "SELECT a.v FROM t a LEFT JOIN (t b LEFT JOIN t c ON c.id = b.v) ON b.id = a.k",
+        "SELECT v FROM (SELECT a.v, b.k FROM t a LEFT JOIN t b ON b.id = a.k) s",
+        "SELECT a.v FROM t a LEFT JOIN (SELECT k, sum(v) FROM t GROUP BY k) b ON b.k = a.id",
+        "SELECT a.v FROM t a LEFT JOIN (SELECT DISTINCT ON (k) k, v FROM t) b ON b.k = a.id"};
+    fill(client);
+    for (size_t i = 0; i < ARRAY_LEN(queries); i++)
+        if (plan_has(client, "Join", queries[i]) || plan_has(client, "Loop", queries[i]))
+            fail_msg("%s\n%s", queries[i], client->printer.out.data);
+    expect_few_rows(client, 1, "SELECT max(a.k) FROM t b RIGHT JOIN t a ON b.id = a.v");
+}
+
+SQL_TEST("8", 0, a_join_with_side_effects_is_not_removed) {
+    fill(client);
+    query_succeeds(client, "CREATE SEQUENCE s; SELECT count(*) FROM t a LEFT JOIN "
+                           "(SELECT v, nextval('s') FROM t GROUP BY v) b ON b.v = a.id");
+    query_returns(client, "SELECT currval('s')", "100");
+}
+
+SQL_TEST("8", 0, a_removed_join_conflicts_with_no_writer_but_the_rows_that_were_read_do) {
+    const char *begin = "BEGIN ISOLATION LEVEL SERIALIZABLE;"
+                        "SELECT count(*) FROM line LEFT JOIN t ON t.id = line.p";
+    struct client other;
+    fill(client);
+    fill_lines(client);
+    query_succeeds(client, "CREATE TABLE total (n int)");
+    client_open(&other, client->fixture);
+    query_succeeds(client, begin);
+    query_succeeds(&other, "DELETE FROM t WHERE id = 1");
+    query_succeeds(client, "INSERT INTO total VALUES (5); COMMIT");
+    query_succeeds(client, begin);
+    query_succeeds(&other, "SELECT count(*) FROM total; DELETE FROM line WHERE p = 1");
+    query_fails(client, "INSERT INTO total VALUES (5); COMMIT", "40001");
+    client_close(&other);
+}
+
+SQL_TEST("8", 0, the_rows_before_an_early_stop_are_validated) {
+    static const char *const queries[] = {
+        "SELECT * FROM (SELECT v, row_number() OVER (ORDER BY id) n FROM t) s WHERE n <= 5",
+        "SELECT v, random() FROM t ORDER BY k, v LIMIT 5",
+        "SELECT s.id FROM " BOTH " JOIN t p ON p.id = s.v ORDER BY 1 LIMIT 5",
+        "DECLARE c CURSOR FOR SELECT * FROM t ORDER BY k, v; FETCH 5 c"};
+    struct client other;
+    fill(client);
+    query_succeeds(client, "CREATE TABLE total (n int)");
+    client_open(&other, client->fixture);
+    for (size_t i = 0; i < ARRAY_LEN(queries); i++) {
+        query_succeeds(client, "BEGIN ISOLATION LEVEL SERIALIZABLE");
+        query_succeeds(client, queries[i]);
+        query_succeeds(&other, "SELECT count(*) FROM total; INSERT INTO t VALUES (-1, -1, 0)");
+        query_fails(client, "INSERT INTO total VALUES (5); COMMIT", "40001");
+        query_succeeds(client, "ROLLBACK; DELETE FROM t WHERE id = -1");
+    }
+    client_close(&other);
+}
+
+SQL_TEST("8", 0, a_locked_query_keeps_its_joins_and_locks_only_its_first_rows) {
+    struct client other;
+    fill(client);
+    client_open(&other, client->fixture);
+    query_succeeds(client, "BEGIN; SELECT random() FROM t a LEFT JOIN t b ON b.id = a.k "
+                           "ORDER BY 1 + 1, a.k, a.v LIMIT 2 FOR UPDATE OF a");
+    query_returns(&other, "SELECT id FROM t WHERE id < 4 FOR UPDATE SKIP LOCKED", "2 3");
+    query_succeeds(client, "COMMIT");
+    client_close(&other);
 }

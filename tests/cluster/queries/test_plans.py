@@ -257,3 +257,23 @@ def a_hash_table_is_built_again_if_its_keys_depend_on_the_outer_row():
         for key in "n + x", "n + (SELECT x)":
             equal([("5", "10"), ("7", "14"), ("-1", None)],
                   sql.query(f"SELECT x, (SELECT sum(k) FROM big JOIN small ON k = {key}) FROM o").rows)
+
+
+@test
+def a_removed_join_returns_when_another_node_drops_the_constraint():
+    """The plan reads no range of `u`, so no read can report that its descriptor is out of date."""
+    query = "SELECT count(*) FROM t LEFT JOIN u ON u.a = t.a"
+    readers = ["EXECUTE q", query, "BEGIN ISOLATION LEVEL SERIALIZABLE; EXECUTE q",
+               f"BEGIN; DECLARE c CURSOR FOR {query}; FETCH c"]
+    with Cluster() as cluster, cluster[1].connect() as sql, cluster[2].connect() as other:
+        sql.run("CREATE TABLE t (a int); CREATE TABLE u (a int); INSERT INTO t VALUES (1)")
+        sql.query(f"PREPARE q AS {query}")
+        for reader in readers:
+            sql.run("DELETE FROM u; ALTER TABLE u ADD CONSTRAINT once UNIQUE (a)")
+            equal(sql.query("EXECUTE q").rows, [("1",)])
+            assert " on u" not in plan(sql, "EXECUTE q", "COSTS off")
+            other.query("ALTER TABLE u DROP CONSTRAINT once")
+            other.query("INSERT INTO u VALUES (1), (1)")
+            results = [sql.query(statement) for statement in reader.split(";")]
+            equal(results[-1].rows, [("2",)])
+            sql.query("ROLLBACK")
