@@ -7,6 +7,7 @@ import struct
 from cairntest.check import equal, fails, test, within
 from cairntest.pgwire import bind, message
 from cairntest.processes import Cluster
+from helpers.statements import error_of
 from helpers.wire import exchange
 
 ROWS = 6000
@@ -202,6 +203,21 @@ def privileges_are_checked_even_if_a_value_removes_the_need_for_them():
             equal([3, 4, 5], ids(sql.execute("allowed", 1)))
             admin.query("REVOKE SELECT ON t FROM guest")
             fails("42501", lambda: sql.execute("allowed", 1))
+
+
+@test
+def a_custom_plan_does_not_read_a_table_that_has_come_to_hide_its_own():
+    with connect() as admin:
+        admin.query("CREATE USER visitor; CREATE SCHEMA front; GRANT USAGE ON SCHEMA front TO visitor;"
+                    "CREATE TABLE shown AS SELECT 1 AS id; GRANT SELECT ON shown TO visitor")
+        with connect(user="visitor") as sql:
+            sql.query("SET plan_cache_mode = force_custom_plan; SET search_path = front, public")
+            sql.prepare("read", "SELECT id FROM shown WHERE id > $1")
+            equal([1], ids(sql.execute("read", 0)))
+            admin.query("CREATE TABLE front.shown AS SELECT 2 AS id")
+            fails("42501", lambda: sql.query("SELECT id FROM shown"))
+            if error := error_of(lambda: equal([1], ids(sql.execute("read", 0)))):
+                equal("42501", error.sqlstate)
 
 
 @test
