@@ -36,11 +36,15 @@ def the_stored_index_on_a_repeated_group_is_skipped_from_level_9_until_reindex()
 
 
 @test
-def a_stored_sequence_that_a_domain_owns_is_dumped():
+def a_stored_sequence_that_a_domain_owns_is_dumped_and_dropped():
     with cluster_of("", 1, directory=unpack(LEVEL_8, "rocksdb")) as cluster:
         status, dump = run_program(["pg_dump", "-h", "127.0.0.1", "-p", cluster[1].port, "-U", "cairn", "diary"])
         equal(0, status, dump)
         within(dump, "CREATE SEQUENCE public.of_domain")
+        with cluster[1].connect(database="diary") as sql:
+            equal([("n",)], sql.query("SELECT deptype FROM pg_depend WHERE objid = 'of_domain'::regclass").rows)
+            sql.run("DROP DOMAIN soft CASCADE")
+            equal(None, sql.query("SELECT to_regclass('of_domain')").value)
 
 
 @with_binaries

@@ -460,6 +460,8 @@ enum status bind_check_assignable(struct binder *binder, const struct sql_table_
 enum status bind_over_row(struct binder *binder, const struct sql_table *table,
                           const struct ast_expr *expr, const char *clause,
                           struct sql_expr **out) MUST_CHECK;
+/* The row over which the rules of a relation or a domain are bound. It only resolves names. */
+const struct sql_table *bind_rule_row(struct arena *arena, const struct sql_object *object);
 /* The text of such an expression, to be read the same in every session (sql_expansion.h). */
 enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
                            struct slice written, const char **out) MUST_CHECK;

@@ -70,14 +70,14 @@ static bool list_fields(struct sql_variables *base, const char *name, struct ast
 }
 
 /* A view's meaning includes its columns: a dump declares them by the names of the outputs. */
-static enum status bind_stored_query(struct binder *binder, const struct sql_table *table,
+static enum status bind_stored_query(struct binder *binder, uint32_t column_count,
                                      const struct ast_statement *query) {
     uint64_t *meaning = &binder->build->expansions->meaning;
     struct bound_statement *bound;
     uint32_t count;
     TRY(sql_bind(binder->build, binder->catalog, query, &bound, binder->error));
     const struct bound_column *columns = bound_statement_columns(binder->arena, bound, &count);
-    for (uint32_t i = 0; i < count && i + 1 < table->column_count; i++) {
+    for (uint32_t i = 0; i < count && i + 1 < column_count; i++) {
         struct sql_typed type = columns[i].type;
         int64_t shape[] = {type.type, type.typmod,
                            sql_collation_of(type.type, columns[i].collation)};
@@ -87,6 +87,19 @@ static enum status bind_stored_query(struct binder *binder, const struct sql_tab
     return STATUS_OK;
 }
 
+const struct sql_table *bind_rule_row(struct arena *arena, const struct sql_object *object) {
+    if (sql_is_relation(object)) return sql_object_table(object);
+    struct sql_table row = {*object, .columns = &sql_object_domain(object)->value,
+                            .column_count = 1};
+    return arena_dup(arena, &row, sizeof(row));
+}
+
+enum status sql_bind_rule_text(struct sql_build *build, const struct sql_object *object,
+                               const char *text, struct sql_expr **out, struct sql_error *error) {
+    return sql_bind_table_text(build, bind_rule_row(build->arena, object), text, "definitions", out,
+                               error);
+}
+
 enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
                             const struct sql_object *object, const struct sql_text *text,
                             struct sql_error *error) {
@@ -94,7 +107,6 @@ enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *c
         {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, sql_object_routine(object)},
         object,
         build->arena};
-    const struct sql_table *table = SQL_PARTS(object);
     struct sql_build own = *build;
     struct binder binder = {.build = &own,
                             .arena = own.arena,
@@ -113,13 +125,14 @@ enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *c
         /* In RETURN 'label', the literal takes the type of the result. */
         parsed = text->form == SQL_TEXT_BODY ? script.statements[0]->select->targets->value : NULL;
         if (!parsed || parsed->kind != AST_STRING)
-            return bind_stored_query(&binder, table, script.statements[0]);
+            return bind_stored_query(&binder, sql_object_shape(object).column_count,
+                                     script.statements[0]);
     } else {
         TRY(sql_parse_expression(own.arena, source, &parsed, error));
     }
-    TRY(text->form == SQL_TEXT_RULE
-            ? bind_over_row(&binder, table, parsed, "rules of a table", &value)
-            : sql_bind_expression(&own, parsed, &value, error));
+    TRY(text->form == SQL_TEXT_RULE ? bind_over_row(&binder, bind_rule_row(own.arena, object),
+                                                    parsed, "rules of a table", &value)
+                                    : sql_bind_expression(&own, parsed, &value, error));
     if (!sql_type_enum(text->type) && !sql_type_is_object(text->type)) return STATUS_OK;
     return sql_build_assignment(&own, value, SQL_TYPED(text->type), "", &value, error);
 }

@@ -242,6 +242,13 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
     return false;
 }
 
+/* A schema's name cannot be qualified. */
+static struct ast_relation object_name(struct parser *parser, enum ast_relation_kind kind) {
+    if (kind != AST_SCHEMA) return parser_relation(parser);
+    int position = parser_position(parser);
+    return (struct ast_relation){.name = parser_name(parser), .position = position};
+}
+
 /* Behind OWNER. */
 static void set_owner(struct parser *parser, struct ast_statement *statement,
                       const struct ast_alter_table *alter) {
@@ -266,7 +273,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     enum ast_relation_kind kind = alter->kind;
     alter->if_exists = parser_if_exists(parser, false);
     if (kind == AST_TABLE) (void)parser_accept(parser, KW_ONLY);
-    alter->relation = parser_relation(parser);
+    alter->relation = object_name(parser, kind);
     bool renames =
         parser_at(parser, KW_RENAME) && (kind == AST_VIEW || parser_at_ahead(parser, 1, KW_TO));
     renames |= kind != AST_SCHEMA && kind != AST_INDEX && parser_at(parser, KW_SET) &&
@@ -310,7 +317,7 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
     } else if (parser_accept_word(parser, "extension")) {
         extension(parser, statement, "COMMENT", KW_COMMENT);
     } else if (relation_kind(parser, position, "COMMENT ON", &on->kind)) {
-        on->relation = parser_relation(parser);
+        on->relation = object_name(parser, on->kind);
     }
     parser_expect(parser, KW_IS);
     if (parser_accept(parser, KW_NULL)) return;
@@ -320,11 +327,12 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
     parser_advance(parser);
 }
 
-struct ast_relation *parser_dropped(struct parser *parser, size_t *count, bool *cascade) {
+struct ast_relation *parser_dropped(struct parser *parser, enum ast_relation_kind kind,
+                                    size_t *count, bool *cascade) {
     struct ast_relation *relations = NULL;
     do {
         relations = parser_grow(parser, relations, *count, sizeof(*relations));
-        relations[(*count)++] = parser_relation(parser);
+        relations[(*count)++] = object_name(parser, kind);
     } while (parser_accept_self(parser, ','));
     *cascade = parser_accept(parser, KW_CASCADE);
     if (!*cascade) (void)parser_accept(parser, KW_RESTRICT);
@@ -369,5 +377,5 @@ void parser_drop(struct parser *parser, struct ast_statement *statement) {
     statement->drop = drop;
     drop->kind = kind;
     drop->if_exists = parser_if_exists(parser, false);
-    drop->relations = parser_dropped(parser, &drop->relation_count, &drop->cascade);
+    drop->relations = parser_dropped(parser, kind, &drop->relation_count, &drop->cascade);
 }

@@ -95,7 +95,7 @@ void parser_drop_index(struct parser *parser, struct ast_statement *statement) {
     statement->drop_index = drop;
     drop->concurrently = parser_accept(parser, KW_CONCURRENTLY);
     drop->if_exists = parser_if_exists(parser, false);
-    drop->relations = parser_dropped(parser, &drop->relation_count, &drop->cascade);
+    drop->relations = parser_dropped(parser, AST_INDEX, &drop->relation_count, &drop->cascade);
 }
 
 /* ---- REINDEX --------------------------------------------------------------------------------- */

@@ -159,7 +159,8 @@ struct ast_names parser_included(struct parser *parser);
 /* NULLS [NOT] DISTINCT, if it is there. True with NOT. */
 bool parser_nulls_not_distinct(struct parser *parser);
 /* Names behind DROP, up to CASCADE or RESTRICT. */
-struct ast_relation *parser_dropped(struct parser *parser, size_t *count, bool *cascade);
+struct ast_relation *parser_dropped(struct parser *parser, enum ast_relation_kind kind,
+                                    size_t *count, bool *cascade);
 /* Behind the name, of which `alter` knows all. */
 bool parser_at_set_logging(struct parser *parser); /* SET LOGGED, SET UNLOGGED */
 void parser_alter_table(struct parser *parser, struct ast_statement *statement,

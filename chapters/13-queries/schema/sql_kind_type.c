@@ -28,19 +28,6 @@ static bool take_domain(const struct sql_table *stored, struct sql_object *objec
     return true;
 }
 
-static void lend_parts(const struct sql_object *object, struct sql_table *parts) {
-    const struct sql_domain *domain = sql_object_domain(object);
-    parts->columns = &domain->value;
-    parts->column_count = 1;
-    parts->checks = domain->checks;
-    parts->check_count = domain->check_count;
-}
-
-static void remove_check(struct sql_object *copy, uint32_t place) {
-    struct sql_domain *domain = editable_domain(copy);
-    SQL_REMOVE(domain->checks, domain->check_count, place);
-}
-
 static void copy_domain(struct arena *arena, struct sql_object *copy) {
     struct sql_domain *domain = editable_domain(copy);
     SQL_COPY(arena, domain->checks, domain->check_count);
@@ -92,8 +79,6 @@ const struct sql_kind sql_enum_kind = {TYPE, .rank = 3, .size_bytes = sizeof(str
 const struct sql_kind sql_domain_kind = {TYPE,
                                          .rank = 2,
                                          .size_bytes = sizeof(struct sql_domain),
-                                         .lend_parts = lend_parts,
-                                         .remove_check = remove_check,
                                          .take_definition = take_domain,
                                          .copy = copy_domain,
                                          .rename = rename_domain};

@@ -1,8 +1,7 @@
 /* sql_kinds.h - what differs between the kinds of catalog object.
  *
  * Each row of SQL_KINDS (sql_ast_kinds.h) names a struct sql_kind. The code that stores, renames
- * and drops objects works through it, and treats columns, checks, indexes and triggers alike for
- * every kind that has them. Everything here is pure, and results live in `arena`. */
+ * and drops objects works through it. Everything here is pure, and results live in `arena`. */
 #ifndef CAIRN_SQL_KINDS_H
 #define CAIRN_SQL_KINDS_H
 
@@ -30,10 +29,6 @@ struct sql_kind {
 
     /* The operations on the object's own definition. NULL: there is nothing to do. */
 
-    /* Lends its columns and checks to an empty table (sql_object_parts). Not for relations. */
-    void (*lend_parts)(const struct sql_object *object, struct sql_table *parts);
-    /* Removes one of those checks from a result of sql_object_copy. */
-    void (*remove_check)(struct sql_object *copy, uint32_t place);
     /* The stored form lists the definition as the first of the copies. Makes that list. */
     void (*put_definition)(struct arena *arena, const struct sql_object *object,
                            struct sql_copies *stored);
@@ -66,6 +61,15 @@ static inline const struct sql_kind *sql_kind(enum ast_relation_kind kind) {
 /* May a statement about the kind `written` name an object of this kind? A domain is a type too. */
 static inline bool sql_kind_is(enum ast_relation_kind kind, enum ast_relation_kind written) {
     return kind == written || (kind == AST_DOMAIN && written == AST_TYPE);
+}
+
+/* Does such a statement find the name at all? As in PostgreSQL, a type is no relation, and only a
+ * relation with a row type is a type. */
+static inline bool sql_kind_is_found_as(enum ast_relation_kind kind,
+                                        enum ast_relation_kind written) {
+    uint32_t class = sql_kind(written)->class_oid;
+    return class == sql_kind(kind)->class_oid ||
+           (class == sql_kind(AST_TYPE)->class_oid && sql_kind(kind)->has_row_type);
 }
 
 static inline bool sql_kind_may_embed(enum ast_relation_kind kind, enum ast_relation_kind other) {

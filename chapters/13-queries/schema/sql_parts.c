@@ -40,11 +40,14 @@ struct sql_object *sql_object_copy(struct arena *arena, const struct sql_object 
     return copy;
 }
 
-const struct sql_table *sql_object_parts(const struct sql_object *object, struct sql_table *space) {
-    if (sql_is_relation(object)) return sql_object_table(object);
-    *space = (struct sql_table){.object = *object};
-    if (sql_kind(object->kind)->lend_parts) sql_kind(object->kind)->lend_parts(object, space);
-    return space;
+struct sql_shape sql_object_shape(const struct sql_object *object) {
+    const struct sql_table *table = sql_object_relation(object);
+    if (table)
+        return (struct sql_shape){table->columns, table->checks, table->column_count,
+                                  table->check_count};
+    if (object->kind != AST_DOMAIN) return (struct sql_shape){0};
+    const struct sql_domain *domain = sql_object_domain(object);
+    return (struct sql_shape){&domain->value, domain->checks, 1, domain->check_count};
 }
 
 static void shift(const uint32_t *column, uint32_t place, int by) {
@@ -138,19 +141,21 @@ struct sql_texts sql_object_texts(struct arena *arena, const struct sql_object *
     sql_texts_add(arena, &texts,                                                                   \
                   (struct sql_text){                                                               \
                       {object->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
-    const struct sql_table *table = SQL_PARTS(object);
+    const struct sql_table *table = sql_object_relation(object);
+    struct sql_shape shape = sql_object_shape(object);
     struct sql_texts texts = {0};
-    ADD(SQL_PART_WHOLE, 0, SQL_TEXT_QUERY, table->query, SQL_UNKNOWN, NULL);
+    if (table) ADD(SQL_PART_WHOLE, 0, SQL_TEXT_QUERY, table->query, SQL_UNKNOWN, NULL);
     if (sql_kind(object->kind)->list_texts)
         sql_kind(object->kind)->list_texts(arena, object, &texts);
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        const struct sql_table_column *column = &table->columns[i];
+    for (uint32_t i = 0; i < shape.column_count; i++) {
+        const struct sql_table_column *column = &shape.columns[i];
         ADD(column->generation == AST_STORED ? SQL_PART_COLUMN : SQL_PART_DEFAULT, i, SQL_TEXT_RULE,
             column->default_text, column->type.type, column->bound_value);
     }
-    for (uint32_t i = 0; i < table->check_count; i++)
-        ADD(SQL_PART_CHECK, i, SQL_TEXT_RULE, table->checks[i].text, SQL_UNKNOWN,
-            table->checks[i].bound);
+    for (uint32_t i = 0; i < shape.check_count; i++)
+        ADD(SQL_PART_CHECK, i, SQL_TEXT_RULE, shape.checks[i].text, SQL_UNKNOWN,
+            shape.checks[i].bound);
+    if (!table) return texts;
     for (uint32_t i = 1; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         ADD(SQL_PART_INDEX, i, SQL_TEXT_RULE, index->predicate, SQL_UNKNOWN,

@@ -33,13 +33,15 @@ static inline bool sql_part_contains(struct sql_part outer, struct sql_part inne
                                     (outer.kind == inner.kind && outer.place == inner.place));
 }
 
-/* Returns the object's parts as a table, for code that lists them or binds expressions over them.
- * For a relation that is the object itself. Otherwise it is a stand-in in `space`, which borrows a
- * domain's VALUE and checks, and is empty for other kinds. The `object` of a stand-in holds only
- * the common members, so it must not be passed to an accessor such as sql_object_domain. */
-const struct sql_table *sql_object_parts(const struct sql_object *object, struct sql_table *space);
-/* The same with space that lasts until the end of the enclosing block. */
-#define SQL_PARTS(object) sql_object_parts(object, &(struct sql_table){.storage_id = 0})
+/* The parts that a relation and a domain both have. A domain's one column is its VALUE. */
+struct sql_shape {
+    const struct sql_table_column *columns;
+    const struct sql_table_check *checks;
+    uint32_t column_count, check_count;
+};
+
+/* Borrows from the object. It is empty for the other kinds. */
+struct sql_shape sql_object_shape(const struct sql_object *object);
 
 /* False if the table has no constraint of this name. */
 bool sql_table_find_constraint(const struct sql_table *table, const char *name,

@@ -16,19 +16,6 @@ enum requirement {
     OWNER_WITH_CREATE      /* to add a name to its schema */
 };
 
-/* The name of an index finds its table. *out stays NULL if there is no such name. */
-static enum status find_object(struct sql_rule_check *check, const struct ast_relation *relation,
-                               const struct sql_object **out, bool *is_index) {
-    struct sql_catalog_view *catalog = &check->context->catalog;
-    struct sql_catalog_name name;
-    TRY(sql_arena_check(&check->arena, check->error));
-    enum status status =
-        sql_catalog_read_name(catalog, relation->schema, relation->name, &name, check->error);
-    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    *is_index = name.index_id != 0;
-    return sql_catalog_read_object(catalog->txn, name.table_id, &check->arena, out, check->error);
-}
-
 static enum status require_owner(struct sql_rule_check *check, const struct sql_acl *acl,
                                  const char *kind, const char *name) {
     if (sql_roles_include(sql_roles_current(check->context), sql_acl_owner(acl))) return STATUS_OK;
@@ -44,13 +31,20 @@ static enum status check_schema_owner(struct sql_rule_check *check, const char *
     return exists ? require_owner(check, &acl, "schema", name) : STATUS_OK;
 }
 
-static enum status check_owner(struct sql_rule_check *check, const struct ast_relation *relation,
-                               enum requirement requirement) {
-    const struct sql_object *object = NULL;
+/* `written` is the kind that the statement is about. The name of an index finds its table. */
+static enum status check_owner(struct sql_rule_check *check, enum ast_relation_kind written,
+                               const struct ast_relation *relation, enum requirement requirement) {
+    struct sql_catalog_view *catalog = &check->context->catalog;
+    const struct sql_object *object;
+    struct sql_catalog_name name;
     struct sql_acl schema;
-    bool is_index = false;
-    TRY(find_object(check, relation, &object, &is_index));
-    if (!object) return STATUS_OK;
+    TRY(sql_arena_check(&check->arena, check->error));
+    enum status status =
+        sql_catalog_read_name(catalog, relation->schema, relation->name, &name, check->error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    TRY(sql_catalog_read_object(catalog->txn, name.table_id, &check->arena, &object, check->error));
+    enum ast_relation_kind kind = name.index_id != 0 ? AST_INDEX : object->kind;
+    if (!sql_kind_is_found_as(kind, written)) return STATUS_OK;
     TRY(sql_access_check_schema(check->context, sql_roles_current(check->context), object->schema,
                                 SQL_PRIVILEGE_USAGE, check->error));
     if (requirement == OWNER_OR_SCHEMA_OWNER) {
@@ -59,8 +53,7 @@ static enum status check_owner(struct sql_rule_check *check, const struct ast_re
         if (sql_roles_include(sql_roles_current(check->context), sql_acl_owner(&schema)))
             return STATUS_OK;
     }
-    TRY(require_owner(check, &object->acl, sql_kind(is_index ? AST_INDEX : object->kind)->name,
-                      relation->name));
+    TRY(require_owner(check, &object->acl, sql_kind(kind)->name, relation->name));
     TRY(sql_access_confirm(check->context, object, SQL_RIGHT_OF_OWNER, check->error));
     if (requirement != OWNER_WITH_CREATE) return STATUS_OK;
     return sql_access_check_schema(check->context, sql_roles_current(check->context),
@@ -71,7 +64,7 @@ static enum status check_drop(struct sql_rule_check *check, enum ast_relation_ki
                               const struct ast_relation *relations, size_t count) {
     for (size_t i = 0; i < count; i++)
         TRY(kind == AST_SCHEMA ? check_schema_owner(check, relations[i].name)
-                               : check_owner(check, &relations[i], OWNER_OR_SCHEMA_OWNER));
+                               : check_owner(check, kind, &relations[i], OWNER_OR_SCHEMA_OWNER));
     return STATUS_OK;
 }
 
@@ -81,7 +74,7 @@ enum status sql_rule_alter_table(struct sql_rule_check *check) {
         TRY(check_schema_owner(check, alter->relation.name));
         return sql_rule_create_schema(check);
     }
-    return check_owner(check, &alter->relation,
+    return check_owner(check, alter->kind, &alter->relation,
                        alter->actions[0].kind == AST_RENAME_TABLE && alter->actions[0].new_name
                            ? OWNER_WITH_CREATE
                            : OWNER);
@@ -94,16 +87,19 @@ enum status sql_rule_create_index(struct sql_rule_check *check) {
                       table->object.name));
     TRY(sql_access_check_query(check->context, check->bound, false, check->error));
     return check_owner(
-        check, &(struct ast_relation){.schema = table->object.schema, .name = table->object.name},
+        check, AST_TABLE,
+        &(struct ast_relation){.schema = table->object.schema, .name = table->object.name},
         OWNER_WITH_CREATE);
 }
 
 enum status sql_rule_sequence(struct sql_rule_check *check) {
     const struct ast_statement *statement = check->statement;
     const struct ast_sequence *sequence = statement->sequence;
-    if (statement->kind == AST_ALTER_SEQUENCE) TRY(check_owner(check, &sequence->relation, OWNER));
-    return sequence->options.owner.name ? check_owner(check, &sequence->options.owner, OWNER)
-                                        : STATUS_OK;
+    if (statement->kind == AST_ALTER_SEQUENCE)
+        TRY(check_owner(check, AST_SEQUENCE, &sequence->relation, OWNER));
+    return sequence->options.owner.name
+               ? check_owner(check, AST_TABLE, &sequence->options.owner, OWNER)
+               : STATUS_OK;
 }
 
 static enum status require(struct sql_rule_check *check, bool allowed, const char *who) {
@@ -139,17 +135,17 @@ enum status sql_rule_create_schema(struct sql_rule_check *check) {
 }
 
 enum status sql_rule_alter_type(struct sql_rule_check *check) {
-    return check_owner(check, &check->statement->enumeration->name, OWNER);
+    return check_owner(check, AST_TYPE, &check->statement->enumeration->name, OWNER);
 }
 
 enum status sql_rule_refresh(struct sql_rule_check *check) {
-    return check_owner(check, &check->statement->refresh->relation, OWNER);
+    return check_owner(check, AST_TABLE, &check->statement->refresh->relation, OWNER);
 }
 
 enum status sql_rule_annotation(struct sql_rule_check *check) {
     const struct ast_annotation *annotation = check->statement->annotation;
     if (annotation->kind == AST_SCHEMA) return check_schema_owner(check, annotation->relation.name);
-    return check_owner(check, &annotation->relation, OWNER);
+    return check_owner(check, annotation->kind, &annotation->relation, OWNER);
 }
 
 enum status sql_rule_drop(struct sql_rule_check *check) {
@@ -166,8 +162,9 @@ enum status sql_rule_drop_index(struct sql_rule_check *check) {
 enum status sql_rule_reindex(struct sql_rule_check *check) {
     const struct ast_reindex *reindex = check->statement->reindex;
     if (reindex->scope == AST_REINDEX_DATABASE) return STATUS_OK;
-    return reindex->scope == AST_REINDEX_SCHEMA ? check_schema_owner(check, reindex->relation.name)
-                                                : check_owner(check, &reindex->relation, OWNER);
+    return reindex->scope == AST_REINDEX_SCHEMA
+               ? check_schema_owner(check, reindex->relation.name)
+               : check_owner(check, AST_TABLE, &reindex->relation, OWNER);
 }
 
 static enum status apply_rule(struct sql_rule_check check, sql_rule *rule, uint64_t max_age_ns) {

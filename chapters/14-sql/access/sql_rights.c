@@ -5,7 +5,6 @@
 
 #include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
-#include "sql_parts.h"
 #include "sql_path.h"
 #include "threshold.h"
 #include "txn_history.h"
@@ -80,11 +79,11 @@ static uint64_t hash_function(const RoutineDescriptor *function, struct arena *a
 }
 
 static uint64_t hash_definition(const struct sql_object *object, struct arena *arena) {
-    const struct sql_table *table = SQL_PARTS(object);
+    const struct sql_table *table = sql_object_relation(object);
     const RoutineDescriptor *function = sql_object_routine(object);
     uint64_t hash = sql_object_storage(object);
-    if (table->query) hash = checksum64(slice_of_string(table->query), hash);
-    for (uint32_t i = 0; i < table->column_count; i++)
+    if (table && table->query) hash = checksum64(slice_of_string(table->query), hash);
+    for (uint32_t i = 0; table && i < table->column_count; i++)
         hash = checksum64(slice_of(&table->columns[i].id, sizeof table->columns[i].id), hash);
     for (uint32_t i = 0; i < object->copies.routine_count; i++)
         hash = hash_function(object->copies.routines[i], arena, hash);

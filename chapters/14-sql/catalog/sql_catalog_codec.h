@@ -12,7 +12,7 @@ void sql_object_encode(const struct sql_object *object, struct buf *out);
 enum status sql_object_decode(struct slice bytes, struct arena *arena, struct sql_object **out,
                               struct sql_error *error) MUST_CHECK;
 
-/* The same for a relation. Any other object is decoded to its parts (sql_object_parts). */
+/* The same for a relation. */
 void sql_table_encode(const struct sql_table *table, struct buf *out);
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) MUST_CHECK;

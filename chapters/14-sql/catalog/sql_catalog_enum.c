@@ -13,11 +13,12 @@ static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum
         if (*out) return STATUS_OK;
     }
     if (!pins) view->pins = &view->used;
+    struct sql_error why = {0};
     enum status status =
-        key.name ? sql_catalog_view_find(view, key.schema, key.name, &object, error)
-                 : sql_catalog_view_find_object(view, sql_table_id(key.type), &object, error);
+        key.name ? sql_catalog_view_find(view, key.schema, key.name, &object, &why)
+                 : sql_catalog_view_find_object(view, sql_table_id(key.type), &object, &why);
     view->pins = pins;
-    TRY(status);
+    TRY(sql_catalog_skip_wrong_kind(status, &why, error));
     *out = sql_object_type(object);
     return *out && object->database_id == view->database_id ? STATUS_OK : STATUS_NOT_FOUND;
 }

@@ -14,8 +14,7 @@ struct collector {
     struct sql_catalog_view *view;
     struct sql_dependencies list;
     const struct sql_object *object;
-    const struct sql_table *table; /* its parts (sql_object_parts) */
-    struct sql_part part;          /* whose dependencies are being added */
+    struct sql_part part; /* whose dependencies are being added */
     struct arena *arena;
     struct sql_error *error;
 };
@@ -90,18 +89,18 @@ static enum status add_named(struct collector *c, uint64_t id, const char *schem
 
 static enum status visit_name(void *arg, const struct ast_expr *node) {
     struct collector *c = arg;
-    const struct sql_table *table = c->table;
+    const struct sql_copies *copies = &c->object->copies;
     if (node->kind == AST_CAST && node->type->schema) {
         struct sql_enum_key key = {.schema = node->type->schema, .name = node->type->name};
-        const struct sql_enum *type = sql_copies_find_type(&table->object.copies, key);
+        const struct sql_enum *type = sql_copies_find_type(copies, key);
         return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
     }
     /* A function may embed a domain, so a domain lists the functions of its default in `uses`. */
     if (node->kind != AST_CALL || !node->schema ||
-        !sql_kind_may_embed(table->object.kind, AST_FUNCTION))
+        !sql_kind_may_embed(c->object->kind, AST_FUNCTION))
         return STATUS_OK;
-    const RoutineDescriptor *copy = sql_find_pinned_copy(table->object.copies.routines,
-                                                         table->object.copies.routine_count, node);
+    const RoutineDescriptor *copy =
+        sql_find_pinned_copy(copies->routines, copies->routine_count, node);
     return add_named(c, copy ? copy->id : 0, node->schema,
                      sql_slot_key(c->arena, node->name, node->slot));
 }
@@ -120,7 +119,7 @@ static enum status collect_rule(struct collector *c, const struct sql_text *rule
         const char *rest = *rule->text;
         add_own_column(c, c->part.place);
         if (!sql_is_relation(c->object)) begin(c, SQL_PART_WHOLE, 0);
-        for (uint64_t id = c->table->columns[c->part.place].sequence_id; id != 0;
+        for (uint64_t id = sql_object_shape(c->object).columns[c->part.place].sequence_id; id != 0;
              id = sql_default_next_relation(&rest))
             add(c, sql_whole(id), SQL_DEPENDS_NORMAL);
     }
@@ -145,8 +144,7 @@ static bool always_included(const struct sql_table *parent, const struct sql_for
     return true;
 }
 
-static void collect_keys(struct collector *c) {
-    const struct sql_table *table = c->table;
+static void collect_keys(struct collector *c, const struct sql_table *table) {
     for (uint32_t i = table->key_name ? 0 : 1; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         begin(c, SQL_PART_INDEX, i);
@@ -178,16 +176,16 @@ static void collect_keys(struct collector *c) {
     }
 }
 
-static void collect_owner(struct collector *c) {
-    const struct sql_table *sequence = c->table;
+/* Release 0.12 let a domain own a sequence, which is then dropped with the whole domain. */
+static void collect_owner(struct collector *c, const struct sql_table *sequence) {
     const struct sql_graph_node *owner =
         c->graph ? sql_graph_find(c->graph, sequence->owner_id) : NULL;
-    const struct sql_table *table = owner ? SQL_PARTS(owner->object) : NULL;
+    const struct sql_table *table = owner ? sql_object_relation(owner->object) : NULL;
     const struct sql_table_column *column =
-        owner ? sql_table_public_column(table, sequence->owner_column_id) : NULL;
+        table ? sql_table_public_column(table, sequence->owner_column_id) : NULL;
     bool identity =
         column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->object.id;
-    if (owner)
+    if (table)
         add_columns(c, table, &sequence->owner_column_id, 1,
                     identity ? SQL_DEPENDS_INTERNAL : SQL_DEPENDS_AUTO);
     else
@@ -196,25 +194,27 @@ static void collect_owner(struct collector *c) {
 
 /* Only this and a kind's list_needs know where a descriptor refers to others. */
 static enum status collect(struct collector *c) {
-    const struct sql_table *table = c->table;
-    struct sql_texts texts = sql_object_texts(c->arena, c->object);
+    const struct sql_object *object = c->object;
+    const struct sql_table *table = sql_object_relation(object);
+    struct sql_shape shape = sql_object_shape(object);
+    struct sql_texts texts = sql_object_texts(c->arena, object);
     struct sql_needs needs = {0};
     begin(c, SQL_PART_WHOLE, 0);
-    add_objects(c, table->object.uses, table->object.use_count, SQL_DEPENDS_NORMAL);
-    if (table->owner_id != 0) collect_owner(c);
-    if (sql_kind(table->object.kind)->list_needs)
-        sql_kind(table->object.kind)->list_needs(c->arena, c->object, &needs);
+    add_objects(c, object->uses, object->use_count, SQL_DEPENDS_NORMAL);
+    if (table && table->owner_id != 0) collect_owner(c, table);
+    if (sql_kind(object->kind)->list_needs)
+        sql_kind(object->kind)->list_needs(c->arena, object, &needs);
     for (size_t i = 0; i < needs.count; i++)
         add(c, sql_whole(needs.items[i].id), needs.items[i].strength);
-    for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
-        const struct sql_table_column *column = &table->columns[i];
-        if (!table->query && sql_is_relation(&table->object)) begin(c, SQL_PART_COLUMN, i);
+    for (uint32_t i = shape.column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
+        const struct sql_table_column *column = &shape.columns[i];
+        if (table && !table->query) begin(c, SQL_PART_COLUMN, i);
         add_type(c, column->domain ? column->domain : column->type.type);
     }
     for (size_t i = 0; i < texts.count; i++)
         if (texts.items[i].form == SQL_TEXT_RULE) TRY(collect_rule(c, &texts.items[i]));
-    if (c->graph) collect_keys(c);
-    for (uint32_t i = 0; i < table->trigger_count; i++) {
+    if (table && c->graph) collect_keys(c, table);
+    for (uint32_t i = 0; table && i < table->trigger_count; i++) {
         const TriggerDescriptor *trigger = table->triggers[i];
         begin(c, SQL_PART_TRIGGER, i);
         if (trigger->function_id != 0)
@@ -244,17 +244,14 @@ enum status sql_graph_build(struct arena *arena, struct sql_catalog_objects tabl
         if (object->kind == AST_SCHEMA) schemas[schema_count++] = object;
     }
     for (size_t i = 0; i < tables.count; i++) {
-        struct collector c = {.graph = out,
-                              .object = tables.items[i],
-                              .table = SQL_PARTS(tables.items[i]),
-                              .arena = arena,
-                              .error = error};
+        struct collector c = {
+            .graph = out, .object = tables.items[i], .arena = arena, .error = error};
         begin(&c, SQL_PART_WHOLE, 0);
         for (size_t s = 0; s < schema_count; s++) {
             if (strcmp(schemas[s]->name, c.object->schema) == 0)
                 add(&c, sql_whole(schemas[s]->id), SQL_DEPENDS_NORMAL);
         }
-        (void)pace_step(arena_pace(arena), schema_count + c.table->column_count);
+        (void)pace_step(arena_pace(arena), schema_count + sql_object_shape(c.object).column_count);
         TRY(collect(&c));
     }
     return STATUS_OK;
@@ -276,8 +273,7 @@ static enum status embed(struct collector *c, struct sql_object *user, uint64_t 
 enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
                              struct sql_object *object, struct sql_dependencies *out,
                              struct sql_error *error) {
-    struct collector c = {
-        .view = view, .object = object, .table = SQL_PARTS(object), .arena = arena, .error = error};
+    struct collector c = {.view = view, .object = object, .arena = arena, .error = error};
     enum status status = collect(&c);
     *out = c.list;
     object->copies = (struct sql_copies){0};

@@ -125,15 +125,12 @@ static enum status find_index(struct alter *alter, const char *name, uint32_t *n
     struct ddl *ddl = alter->ddl;
     struct sql_catalog_name found;
     enum status status =
-        sql_catalog_read_name(ddl->catalog, alter->table->object.schema, name, &found, ddl->error);
+        sql_catalog_read_index(ddl->catalog, alter->table->object.schema, name, &found, ddl->error);
     if (status == STATUS_NOT_FOUND) {
         return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "index \"%s\" does not exist",
                              name);
     }
     TRY(status);
-    if (found.index_id == 0)
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not an index",
-                             name);
     if (found.table_id != alter->table->object.id) {
         return sql_error_set(ddl->error, NOT_IN_PREREQUISITE_STATE,
                              "index \"%s\" does not belong to table \"%s\"", name,
@@ -231,11 +228,10 @@ enum status alter_adopt_index(struct alter *alter) {
     if (status != STATUS_OK) sql_error_locate(ddl->error, key->position);
     TRY(status);
     if (strcmp(name, key->index) != 0) {
-        bool is_free;
         ddl_notice(ddl, "00000",
                    "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"%s\" to \"%s\"",
                    key->index, name);
-        TRY(ddl_check_free(ddl, alter->table->object.schema, name, false, &is_free));
+        TRY(ddl_require_free(ddl, AST_INDEX, alter->table->object.schema, name));
     }
     TRY(alter_refuse_taken(alter, name));
     TRY(sql_catalog_write_name(ddl->catalog, alter->table->object.schema, key->index, NULL,

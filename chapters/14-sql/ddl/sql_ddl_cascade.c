@@ -157,13 +157,14 @@ static int compare_victims(const struct victim *a, const struct victim *b) {
                                         : (int)b->part.place - (int)a->part.place;
 }
 
-/* The only parts that an object other than a relation can lose are checks. */
+/* The only parts that a domain can lose are checks. */
 static enum status remove_checks(struct ddl *ddl, const struct sql_object *object,
                                  const struct victim *victims) {
     struct sql_object *copy = sql_object_copy(ddl->arena, object);
+    struct sql_domain *domain = SQL_EDIT(struct sql_domain, *sql_object_domain(copy));
     for (const struct victim *victim = victims; victim; victim = victim->next) {
         assert(victim->part.kind == SQL_PART_CHECK);
-        sql_kind(copy->kind)->remove_check(copy, victim->part.place);
+        SQL_REMOVE(domain->checks, domain->check_count, victim->part.place);
     }
     return ddl_store(ddl, copy); /* and its copies */
 }
@@ -231,6 +232,6 @@ enum status ddl_drop_parts(struct ddl *ddl, const struct sql_graph *graph,
         if (graph->nodes[i].dropped) TRY(remove_object(&cascade, graph->nodes[i].object));
     for (size_t i = 0; i < graph->count; i++)
         if (graph->nodes[i].dropped)
-            TRY(ddl_tell_parents(ddl, SQL_PARTS(graph->nodes[i].object), NULL));
+            TRY(ddl_tell_parents(ddl, sql_object_relation(graph->nodes[i].object), NULL));
     return STATUS_OK;
 }

@@ -4,8 +4,9 @@
 
 #include "sql_ddl_object.h"
 
-/* Finds what a statement on this kind of object names, which may be of another kind. For an index,
- * *out is its table. With `if_exists`, a missing object gives a notice and NOT_FOUND. */
+/* Finds what a statement on this kind of object names, which may be of a related kind
+ * (sql_kind_is_found_as). For an index, *out is its table. With `if_exists`, a missing object gives
+ * a notice and NOT_FOUND. */
 enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
                             const struct ast_relation *name, bool if_exists,
                             const struct sql_object **out, struct sql_part *part) MUST_CHECK;
@@ -15,7 +16,7 @@ static inline enum ast_relation_kind ddl_kind_of(const struct sql_object *object
 }
 /* 42809: "t" is not a view */
 enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation_kind wanted);
-/* Fails with the kind's SQLSTATE if the name is taken. */
+/* Fails with the kind's SQLSTATE if the name is taken, or with 42710 if a type has it. */
 enum status ddl_require_free(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
                              const char *name) MUST_CHECK;
 /* 42939 or 42P06 if a new schema cannot have this name, because it is reserved or built in. */

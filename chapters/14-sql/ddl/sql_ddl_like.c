@@ -145,8 +145,7 @@ static enum status find_source(struct ddl *ddl, const struct ast_relation *name,
         *out = sql_object_table(found);
         return STATUS_OK;
     }
-    TRY(ddl_find_existing(ddl, name, &found));
-    *out = sql_object_table(found);
+    TRY(ddl_find_relation(ddl, name, out));
     if (!sql_has_row_type(&(*out)->object)) {
         (void)sql_error_set_at(ddl->error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                "relation \"%s\" is invalid in LIKE clause", name->name);
@@ -243,9 +242,8 @@ static enum status copy_index(struct ddl *ddl, const struct sql_table *source,
 
 static enum status copy_comments(struct ddl *ddl, const struct sql_table *source,
                                  struct ast_relation name) {
-    const struct sql_object *created;
-    TRY(ddl_find_existing(ddl, &name, &created));
-    const struct sql_table *table = sql_object_table(created);
+    const struct sql_table *table;
+    TRY(ddl_find_relation(ddl, &name, &table));
     struct sql_table *changed = sql_table_copy(ddl->arena, table);
     for (uint32_t c = 0; c < source->column_count; c++) {
         const struct sql_table_column *from = &source->columns[c];
@@ -270,9 +268,8 @@ static enum status copy_storage(struct ddl *ddl, const struct sql_table *source,
         const struct sql_table_column *from = &source->columns[c];
         if (!sql_column_is_visible(from) || !from->options.storage) continue;
         if (!changed) {
-            const struct sql_object *created;
-            TRY(ddl_find_existing(ddl, &name, &created));
-            const struct sql_table *table = sql_object_table(created);
+            const struct sql_table *table;
+            TRY(ddl_find_relation(ddl, &name, &table));
             changed = sql_table_copy(ddl->arena, table);
         }
         int place = sql_table_find_column(changed, from->name);

@@ -4,21 +4,20 @@
 #include "sql_lexer.h"
 #include "sql_system.h"
 
-/* Only DROP says which kind of relation it has not found, or that the schema is missing. */
+/* Only DROP says which kind of relation it has not found, or that it skips a missing schema. */
 static enum status report_missing(struct ddl *ddl, enum ast_relation_kind kind,
-                                  struct ast_relation name, bool if_exists) {
-    bool drops = ddl->statement->kind == AST_DROP, has_schema = true;
-    if (drops && name.schema && strncmp(name.schema, "pg_", 3) != 0)
-        TRY(sql_path_has_schema(ddl->context, name.schema, &has_schema, ddl->error));
-    const struct sql_kind *row = sql_kind(has_schema ? kind : AST_SCHEMA);
-    const char *what = row->relkind && !drops ? "relation" : row->name;
-    if (!has_schema) name.name = name.schema;
-    if (!if_exists) {
-        (void)sql_error_set(ddl->error, row->undefined, "%s \"%s\" does not exist", what,
-                            name.name);
-        return STATUS_INVALID;
-    }
-    ddl_notice_skip(ddl, "00000", what, name.name, "does not exist");
+                                  const struct ast_relation *name, bool if_exists) {
+    const struct sql_kind *row = sql_kind(kind);
+    bool drops = ddl->statement->kind == AST_DROP;
+    enum status status = STATUS_OK;
+    if (drops || !if_exists)
+        status = sql_catalog_check_schema(ddl->catalog, name->schema, ddl->error);
+    if (status == STATUS_OK)
+        status = sql_error_set(ddl->error, row->undefined, "%s \"%s\" does not exist",
+                               row->relkind && !drops ? "relation" : row->name, name->name);
+    if (status != STATUS_INVALID || !if_exists) return status;
+    ddl_notice(ddl, "00000", "%s, skipping", ddl->error->message);
+    sql_error_clear(ddl->error);
     return STATUS_NOT_FOUND;
 }
 
@@ -46,7 +45,7 @@ enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
                                                name->name, &found, ddl->error);
     if (status == STATUS_NOT_FOUND) {
         TRY(refuse_built_in(ddl, kind == AST_SCHEMA, name));
-        return report_missing(ddl, kind, *name, if_exists);
+        return report_missing(ddl, kind, name, if_exists);
     }
     TRY(status);
     TRY(sql_catalog_view_read_object(ddl->catalog, found.table_id, out, ddl->error));
@@ -55,7 +54,8 @@ enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
     for (uint32_t i = 0; table && i < table->index_count; i++)
         if (table->indexes[i].id == found.index_id)
             *part = (struct sql_part){found.table_id, SQL_PART_INDEX, i};
-    return STATUS_OK;
+    if (sql_kind_is_found_as(ddl_kind_of(*out, *part), kind)) return STATUS_OK;
+    return report_missing(ddl, kind, name, if_exists);
 }
 
 enum status ddl_find_constraint(struct ddl *ddl, const struct sql_table *table, const char *name,
@@ -84,10 +84,13 @@ enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation
 
 enum status ddl_require_free(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
                              const char *name) {
-    const struct sql_kind *row = sql_kind(kind);
     struct sql_catalog_name existing;
+    enum ast_relation_kind taken_by;
     enum status status = sql_catalog_read_name(ddl->catalog, schema, name, &existing, ddl->error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    status = sql_catalog_read_kind(ddl->catalog, existing, &taken_by, ddl->error);
+    TRY(status == STATUS_NOT_FOUND ? sql_error_from_status(ddl->error, STATUS_CONFLICT) : status);
+    const struct sql_kind *row = sql_kind(sql_kind_is(taken_by, AST_TYPE) ? AST_TYPE : kind);
     return sql_error_set(ddl->error, row->duplicate, "%s \"%s\" already exists",
                          row->relkind ? "relation" : row->name, name);
 }
@@ -108,7 +111,8 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_object *object, struc
     struct arena *arena = ddl->arena;
     const char *whole =
         ddl_describe_name(ddl, object->kind, object->schema, sql_object_name(object));
-    const struct sql_table *table = SQL_PARTS(object);
+    const struct sql_table *table = sql_object_relation(object);
+    struct sql_shape shape = sql_object_shape(object);
     uint32_t at = part.place;
     switch (part.kind) {
     case SQL_PART_TRIGGER:
@@ -116,16 +120,16 @@ const char *ddl_describe(struct ddl *ddl, const struct sql_object *object, struc
     case SQL_PART_FOREIGN_KEY:
         return arena_printf(arena, "constraint %s on %s", table->foreign_keys[at].name, whole);
     case SQL_PART_DEFAULT:
-        return arena_printf(arena, "default value for column %s of %s", table->columns[at].name,
+        return arena_printf(arena, "default value for column %s of %s", shape.columns[at].name,
                             whole);
     case SQL_PART_CHECK:
-        return arena_printf(arena, "constraint %s on %s", table->checks[at].name, whole);
+        return arena_printf(arena, "constraint %s on %s", shape.checks[at].name, whole);
     case SQL_PART_INDEX:
         if (!table->indexes[at].constraint)
             return ddl_describe_name(ddl, AST_INDEX, object->schema, table->indexes[at].name);
         return arena_printf(arena, "constraint %s on %s", table->indexes[at].name, whole);
     case SQL_PART_COLUMN:
-        return arena_printf(arena, "column %s of %s", table->columns[at].name, whole);
+        return arena_printf(arena, "column %s of %s", shape.columns[at].name, whole);
     case SQL_PART_WHOLE:
         break;
     }

@@ -24,7 +24,7 @@ enum status ddl_reads_part(struct ddl *ddl, const struct sql_object *reader,
     *reads = false;
     if ((!is_key && part.kind != SQL_PART_COLUMN) || !find_query(ddl, reader, &query))
         return STATUS_OK;
-    struct sql_table *other = sql_table_copy(ddl->arena, SQL_PARTS(object));
+    struct sql_table *other = sql_table_copy(ddl->arena, sql_object_table(object));
     struct ddl_binding with = {0}, without = {.substitute = other};
     if (is_key) {
         other->key_name = NULL;

@@ -143,13 +143,14 @@ static enum status check_concurrently(struct ddl *ddl, const struct sql_table *v
 
 enum status ddl_refresh(struct ddl *ddl) {
     const struct ast_refresh *statement = ddl->statement->refresh;
-    const struct sql_object *found;
+    const struct sql_table *view;
     uint64_t rows;
-    TRY(ddl_find_existing(ddl, &statement->relation, &found));
-    if (found->kind != AST_MATERIALIZED_VIEW)
+    TRY(ddl_find_relation(ddl, &statement->relation, &view));
+    if (!sql_has_rows(&view->object))
+        return ddl_refuse_kind(ddl, view->object.name, AST_MATERIALIZED_VIEW);
+    if (view->object.kind != AST_MATERIALIZED_VIEW)
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "\"%s\" is not a materialized view", found->name);
-    const struct sql_table *view = sql_object_table(found);
+                             "\"%s\" is not a materialized view", view->object.name);
     /* Even alone it excludes other refreshes, on all nodes: they would add the same rows. */
     TRY(sql_lock_for_change(ddl->context, view,
                             statement->concurrently ? AST_LOCK_EXCLUSIVE

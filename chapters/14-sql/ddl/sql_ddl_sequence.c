@@ -6,7 +6,7 @@
 /* OWNED BY t.c */
 static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options *options,
                              struct sql_table *sequence) {
-    const struct sql_object *object = NULL;
+    const struct sql_table *table;
     sequence->owner_id = 0;
     sequence->owner_column_id = 0;
     if (options->owner_column == NULL) return STATUS_OK;
@@ -15,7 +15,8 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
         sql_error_hint(ddl->error, "Specify OWNED BY table.column or OWNED BY NONE.");
         return STATUS_INVALID;
     }
-    TRY(ddl_find_existing(ddl, &options->owner, &object));
+    TRY(ddl_find_relation(ddl, &options->owner, &table));
+    const struct sql_object *object = &table->object;
     if (object->kind != AST_TABLE && object->kind != AST_VIEW) {
         (void)sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
                             "sequence cannot be owned by relation \"%s\"", object->name);
@@ -28,7 +29,7 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
                              "sequence must be in same schema as table it is linked to");
     }
     const struct sql_table_column *column;
-    TRY(ddl_find_column(ddl, SQL_PARTS(object), options->owner_column, &column));
+    TRY(ddl_find_column(ddl, table, options->owner_column, &column));
     sequence->owner_id = object->id;
     sequence->owner_column_id = column->id;
     /* Nobody searches for the sequences of a table at version 1. */

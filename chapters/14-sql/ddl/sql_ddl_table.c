@@ -16,8 +16,7 @@ static enum status create_column_sequence(struct ddl *ddl, const struct bound_se
         .object.acl.owner = table->object.version > 0 ? sql_acl_owner(&table->object.acl) : 0,
         .owner_id = table->object.id,
         .owner_column_id = column->id};
-    bool is_free;
-    TRY(ddl_check_free(ddl, sequence.object.schema, sequence.object.name, false, &is_free));
+    TRY(ddl_require_free(ddl, AST_SEQUENCE, sequence.object.schema, sequence.object.name));
     sql_sequence_describe(&sequence);
     bool inherits = bound->logging == AST_LOGGING_DEFAULT;
     TRY(ddl_set_unlogged(ddl, &sequence,

@@ -195,8 +195,8 @@ static void edit_object_literal(struct editor *editor, struct sql_datum oid) {
     const char *name = new_name(editor);
     uint32_t offset = (uint32_t)oid.integer - sql_table_oid(object->id);
     if (offset % 2 == 1) name = arena_printf(editor->arena, "%s[]", name);
-    const struct sql_table *table = SQL_PARTS(object);
-    for (uint32_t i = 0; oid.type == SQL_REGCLASS && i < table->index_count; i++) {
+    const struct sql_table *table = sql_object_relation(object);
+    for (uint32_t i = 0; table && oid.type == SQL_REGCLASS && i < table->index_count; i++) {
         if (table->indexes[i].id % 256 == offset)
             name = sql_quote_qualified(editor->arena, object->schema, table->indexes[i].name);
     }

@@ -146,13 +146,11 @@ enum status ddl_truncate(struct ddl *ddl) {
     const struct ast_truncate *statement = ddl->statement->truncate;
     struct truncation truncation = {.ddl = ddl};
     for (size_t i = 0; i < statement->relation_count; i++) {
-        const struct sql_object *found;
-        TRY(ddl_find_existing(ddl, &statement->relations[i], &found));
-        if (found->kind != AST_TABLE) {
-            return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                                 found->name);
-        }
-        add_table(&truncation, sql_object_table(found));
+        const struct sql_table *table;
+        TRY(ddl_find_relation(ddl, &statement->relations[i], &table));
+        if (table->object.kind != AST_TABLE)
+            return ddl_refuse_kind(ddl, table->object.name, AST_TABLE);
+        add_table(&truncation, table);
     }
     for (size_t i = 0; i < truncation.count; i++)
         TRY(add_referrers(&truncation, truncation.tables[i], statement->cascade));

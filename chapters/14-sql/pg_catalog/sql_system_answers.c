@@ -137,8 +137,8 @@ static bool answer_index(const struct question *question, struct buf *out) {
     bool pretty = is_pretty(question);
     if (column == 0) {
         struct sql_index shown = *index;
-        shown.bound_predicate =
-            system_condition(question->system, table, index->predicate, index->bound_predicate);
+        shown.bound_predicate = system_condition(question->system, &table->object, index->predicate,
+                                                 index->bound_predicate);
         put_index(out, question->system, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table->object.schema,
                                                 table->object.name));
@@ -198,7 +198,7 @@ static bool put_foreign_key(struct buf *out, const struct sql_system *system,
         system_find_relation(system, sql_table_oid(key->parent_id));
     if (parent == NULL) return false;
     buf_append_string(out, "FOREIGN KEY ");
-    put_columns(out, constraint->table, key->column_ids, key->column_count);
+    put_columns(out, sql_object_table(constraint->object), key->column_ids, key->column_count);
     buf_append_string(out, " REFERENCES ");
     put_table(out, system, parent->table);
     put_columns(out, parent->table, key->parent_column_ids, key->column_count);
@@ -253,7 +253,7 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
     if (constraint->key != NULL) return put_foreign_key(out, question->system, constraint);
     if (constraint->check != NULL) {
         buf_append_string(out, "CHECK (");
-        sql_print_expr(system_condition(question->system, constraint->table,
+        sql_print_expr(system_condition(question->system, constraint->object,
                                         constraint->check->text, constraint->check->bound),
                        is_pretty(question), out);
         buf_append_string(out, constraint->check->not_valid ? ") NOT VALID" : ")");
@@ -265,10 +265,11 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
                                                        : "UNIQUE (");
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
-        put_index_column(out, question->system, constraint->table, &index->columns[i], true);
+        put_index_column(out, question->system, sql_object_table(constraint->object),
+                         &index->columns[i], true);
     }
     buf_append_byte(out, ')');
-    put_included(out, constraint->table, index);
+    put_included(out, sql_object_table(constraint->object), index);
     return true;
 }
 

@@ -73,31 +73,30 @@ static bool replace_list(void *build, struct sql_expr *node) {
     return true;
 }
 
-struct sql_expr *system_definition(struct sql_system *system, const struct sql_table *table,
+struct sql_expr *system_definition(struct sql_system *system, const struct sql_object *object,
                                    const char *text, struct sql_typed type) {
     struct sql_build build = {.arena = &system->arena, .as_written = true};
     struct sql_table_column target = {.name = "", .type = type};
     struct sql_expr *expr;
     struct sql_error ignored;
-    if (!sql_kind_may_embed(table->object.kind, AST_FUNCTION) && table->object.use_count > 0) {
+    if (!sql_kind_may_embed(object->kind, AST_FUNCTION) && object->use_count > 0) {
         build.objects = &system->context->objects;
         build.stored_text = true;
     }
-    if (text == NULL ||
-        sql_bind_table_text(&build, table, text, "definitions", &expr, &ignored) != STATUS_OK ||
+    if (text == NULL || sql_bind_rule_text(&build, object, text, &expr, &ignored) != STATUS_OK ||
         sql_type_default(&build, &target, &expr, &ignored) != STATUS_OK)
         return NULL;
     expr = sql_expr_copy(&system->arena, expr); /* BETWEEN shares a node */
     (void)sql_expr_walk(expr, replace_list, &build);
     (void)sql_expr_walk(expr, cast_to_base, &build);
-    if (table->object.kind == AST_DOMAIN) (void)sql_expr_walk(expr, spell_value, NULL);
+    if (object->kind == AST_DOMAIN) (void)sql_expr_walk(expr, spell_value, NULL);
     (void)sql_expr_walk(expr, unqualify, system);
     return expr;
 }
 
-const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
+const struct sql_expr *system_condition(struct sql_system *system, const struct sql_object *object,
                                         const char *text, const struct sql_expr *bound) {
-    const struct sql_expr *shown = system_definition(system, table, text, SQL_TYPED(SQL_BOOL));
+    const struct sql_expr *shown = system_definition(system, object, text, SQL_TYPED(SQL_BOOL));
     return shown ? shown : bound;
 }
 
@@ -105,7 +104,8 @@ struct sql_index_column system_index_column(struct sql_system *system,
                                             const struct sql_table *table,
                                             const struct sql_index_column *stored) {
     struct sql_index_column column = sql_index_declared(stored);
-    const struct sql_expr *shown = system_definition(system, table, column.expression, column.type);
+    const struct sql_expr *shown =
+        system_definition(system, &table->object, column.expression, column.type);
     if (shown) column.bound = shown;
     return column;
 }

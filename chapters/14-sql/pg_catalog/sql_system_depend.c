@@ -20,8 +20,9 @@ static struct address constraint_address(const struct sql_system *system, uint32
     return (struct address){OID_PG_CONSTRAINT, found ? oid : 0, 0};
 }
 
-static struct address address_of(const struct sql_system *system, const struct sql_table *table,
+static struct address address_of(const struct sql_system *system, const struct sql_object *object,
                                  struct sql_part part) {
+    const struct sql_table *table = sql_object_relation(object);
     uint32_t oid = sql_table_oid(part.id);
     switch (part.kind) {
     case SQL_PART_TRIGGER:
@@ -29,19 +30,17 @@ static struct address address_of(const struct sql_system *system, const struct s
     case SQL_PART_FOREIGN_KEY:
         return constraint_address(system, oid, table->foreign_keys[part.place].name);
     case SQL_PART_CHECK:
-        return constraint_address(system, oid, table->checks[part.place].name);
+        return constraint_address(system, oid, sql_object_shape(object).checks[part.place].name);
     case SQL_PART_INDEX:
         oid = system_index_oid(part.id, table->indexes[part.place].id);
         return (struct address){OID_PG_CLASS, system_find_relation(system, oid) ? oid : 0, 0};
     case SQL_PART_WHOLE:
-        return (struct address){sql_kind(table->object.kind)->class_oid, oid, 0};
+        return (struct address){sql_kind(object->kind)->class_oid, oid, 0};
     default:
         break;
     }
     const struct sql_table_column *column = &table->columns[part.place];
-    /* Release 0.12 let a sequence be owned by the value of a domain, which is no column. */
-    if (!sql_column_is_visible(column) || !sql_is_relation(&table->object))
-        return (struct address){0};
+    if (!sql_column_is_visible(column)) return (struct address){0};
     if (part.kind == SQL_PART_COLUMN) return (struct address){OID_PG_CLASS, oid, column->id};
     return (struct address){
         OID_PG_ATTRDEF,
@@ -56,24 +55,27 @@ static void add_row(struct system_rows *rows, struct address from, struct addres
 }
 
 /* The dependencies of a view's query belong to its rule, which has the view's OID. */
-static void add_dependency(struct system_rows *rows, const struct sql_table *dependent,
-                           const struct sql_table *referenced, const struct sql_dependency *edge) {
+static void add_dependency(struct system_rows *rows, const struct sql_object *dependent,
+                           const struct sql_object *referenced, const struct sql_dependency *edge) {
+    const struct sql_table *user = sql_object_relation(dependent);
+    const struct sql_table *used = sql_object_relation(referenced);
+    /* Release 0.12 let a domain own a sequence, which no dump could restore. */
+    if (edge->strength == SQL_DEPENDS_AUTO && !used) return;
     struct address from = address_of(rows->system, dependent, edge->dependent);
     struct address to = address_of(rows->system, referenced, edge->referenced);
-    struct address key = {OID_PG_CONSTRAINT,
-                          system_index_oid(referenced->object.id, SQL_PRIMARY_INDEX_ID), 0};
-    if (edge->dependent.kind == SQL_PART_INDEX &&
-        dependent->indexes[edge->dependent.place].constraint)
+    struct address key = {OID_PG_CONSTRAINT, system_index_oid(referenced->id, SQL_PRIMARY_INDEX_ID),
+                          0};
+    if (edge->dependent.kind == SQL_PART_INDEX && user->indexes[edge->dependent.place].constraint)
         from.class = OID_PG_CONSTRAINT;
-    if (dependent->query && edge->strength == SQL_DEPENDS_NORMAL &&
-        referenced->object.kind != AST_SCHEMA)
+    if (user && user->query && edge->strength == SQL_DEPENDS_NORMAL &&
+        referenced->kind != AST_SCHEMA)
         from.class = OID_PG_REWRITE;
     add_row(rows, from, to,
             edge->strength == SQL_DEPENDS_INTERNAL ? "i"
             : edge->strength == SQL_DEPENDS_AUTO   ? "a"
                                                    : "n");
     /* A dump makes keys last, and defers a query that needs one. */
-    if (dependent->needs_keys && referenced->key_name) add_row(rows, from, key, "n");
+    if (user && user->needs_keys && used && used->key_name) add_row(rows, from, key, "n");
 }
 
 /* A type belongs to its relation, and an array type to its element. */
@@ -94,21 +96,20 @@ static void list_dependencies(struct system_rows *rows) {
         const struct sql_graph_node *node = &graph.nodes[n];
         uint32_t oid = sql_table_oid(node->object->id);
         add_type_dependencies(rows, node->object);
-        const struct sql_table *parts = SQL_PARTS(node->object);
-        if (parts->query)
+        if (sql_is_relation(node->object) && sql_object_table(node->object)->query)
             add_row(rows, (struct address){OID_PG_REWRITE, oid, 0},
                     (struct address){OID_PG_CLASS, oid, 0}, "i");
         for (size_t i = 0; i < node->dependents.count; i++) {
             const struct sql_dependency *edge = &node->dependents.items[i];
-            add_dependency(rows, SQL_PARTS(sql_graph_find(&graph, edge->dependent.id)->object),
-                           parts, edge);
+            add_dependency(rows, sql_graph_find(&graph, edge->dependent.id)->object, node->object,
+                           edge);
         }
     }
     for (size_t i = 0; rows->status == STATUS_OK && i < rows->system->constraint_count; i++) {
         const struct system_constraint *key = &rows->system->constraints[i];
-        if (key->table->object.kind == AST_DOMAIN)
+        if (key->object->kind == AST_DOMAIN)
             add_row(rows, (struct address){OID_PG_CONSTRAINT, key->oid, 0},
-                    (struct address){OID_PG_TYPE, sql_table_oid(key->table->object.id), 0}, "a");
+                    (struct address){OID_PG_TYPE, sql_table_oid(key->object->id), 0}, "a");
         if (key->index)
             add_row(rows, (struct address){OID_PG_CLASS, key->oid, 0},
                     (struct address){OID_PG_CONSTRAINT, key->oid, 0}, "i");

@@ -1,5 +1,4 @@
 /* sql_system_domains.c - the rows of information_schema.domains. */
-#include "sql_parts.h"
 #include "sql_system_internal.h"
 
 /* The standard's description of a type and its modifier. */
@@ -42,7 +41,8 @@ static struct modifiers modifiers_of(struct sql_typed typed) {
 static void add_domain(struct system_rows *rows, const struct sql_domain *domain) {
     const struct sql_table_column *value = &domain->value;
     const struct sql_type_info *base = sql_type_info(value->type.type);
-    const struct sql_enum *labels = sql_table_enum_of(SQL_PARTS(&domain->object), 0);
+    struct sql_enum_key key = {.type = sql_type_enum(value->type.type)};
+    const struct sql_enum *labels = sql_copies_find_type(&domain->object.copies, key);
     const char *database = rows->system->context->database;
     const char *collation = sql_collation_name(value->collation);
     bool array = sql_type_is_array(value->type.type);

@@ -62,8 +62,8 @@ enum status system_signal_backend(struct sql_context *context, enum sql_question
 struct system_constraint {
     uint32_t oid;
     const char *name;
-    const char *type; /* pg_constraint.contype */
-    const struct sql_table *table;
+    const char *type;                /* pg_constraint.contype */
+    const struct sql_object *object; /* a table; for a check, perhaps a domain */
     const struct sql_index *index;
     const struct sql_table_check *check;
     const struct sql_foreign_key *key;
@@ -155,12 +155,12 @@ enum status system_parse_type(struct sql_context *context, struct arena *arena, 
 /* Does its name find it without a schema? */
 bool system_is_enum_visible(const struct sql_system *system, const struct sql_enum *type);
 
-/* A table's stored expression, bound for printing; a bare literal gets `type`. NULL if `text` is
- * NULL or can be bound only in a statement. */
-struct sql_expr *system_definition(struct sql_system *system, const struct sql_table *table,
+/* A stored expression of a table or a domain, bound for printing; a bare literal gets `type`. NULL
+ * if `text` is NULL or can be bound only in a statement. */
+struct sql_expr *system_definition(struct sql_system *system, const struct sql_object *object,
                                    const char *text, struct sql_typed type);
 /* The same for a CHECK or an index predicate, with `bound` in place of NULL. */
-const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
+const struct sql_expr *system_condition(struct sql_system *system, const struct sql_object *object,
                                         const char *text, const struct sql_expr *bound);
 /* The default of a column or domain, as the catalogs print it. NULL if there is none. */
 const char *system_default_text(struct system_rows *rows, const struct sql_object *object,

@@ -6,7 +6,6 @@
 #include "sql_datetime.h"
 #include "sql_domain.h"
 #include "sql_index_method.h"
-#include "sql_parts.h"
 #include "sql_planner.h"
 #include "sql_system_calls.h"
 #include "sql_system_globals.h"
@@ -265,7 +264,7 @@ static bool name_object(void *arg, struct sql_expr *expr) {
 const char *system_default_text(struct system_rows *rows, const struct sql_object *object,
                                 const struct sql_table_column *column) {
     struct sql_expr *value =
-        system_definition(rows->system, SQL_PARTS(object), column->default_text, column->type);
+        system_definition(rows->system, object, column->default_text, column->type);
     if (value == NULL) return system_shown_text(rows->system, object, column->default_text);
     (void)sql_expr_walk(value, name_object, rows);
     return sql_expr_text(&rows->system->arena, value);
@@ -344,7 +343,7 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
         truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->clustered),
         truth(index->state == SQL_PUBLIC), truth(true), text(keys), text(collations), text(classes),
         text(orders), text(expressions(rows->system, table, index)),
-        text(sql_expr_text(arena, system_condition(rows->system, table, index->predicate,
+        text(sql_expr_text(arena, system_condition(rows->system, &table->object, index->predicate,
                                                    index->bound_predicate))));
 }
 
@@ -399,7 +398,7 @@ static uint32_t referenced_index(const struct sql_table *parent,
 static void add_foreign_key(struct system_rows *rows, const struct system_constraint *constraint) {
     static const char *const actions[] = {"a", "r", "c", "n", "d"};
     struct arena *arena = &rows->system->arena;
-    const struct sql_table *table = constraint->table;
+    const struct sql_table *table = sql_object_table(constraint->object);
     const struct sql_foreign_key *key = constraint->key;
     uint32_t parent_oid = sql_table_oid(key->parent_id);
     const struct system_relation *parent = system_find_relation(rows->system, parent_oid);
@@ -418,25 +417,26 @@ static void list_constraints(struct system_rows *rows) {
     struct arena *arena = &rows->system->arena;
     for (size_t i = 0; i < system->constraint_count; i++) {
         const struct system_constraint *constraint = &system->constraints[i];
-        const struct sql_table *table = constraint->table;
+        const struct sql_object *object = constraint->object;
+        const struct sql_table *table = sql_object_relation(object); /* NULL: a domain */
         const struct sql_index *index = constraint->index;
         if (constraint->key != NULL) {
             add_foreign_key(rows, constraint);
             continue;
         }
-        bool of_domain = table->object.kind == AST_DOMAIN;
-        const char *columns = index != NULL ? key_columns(arena, table, index)
-                                            : checked_columns(arena, table, constraint->check);
+        const char *columns = !table          ? NULL
+                              : index != NULL ? key_columns(arena, table, index)
+                                              : checked_columns(arena, table, constraint->check);
         ROW(rows, number(constraint->oid), text(constraint->name),
-            number(system_schema_oid(rows->system, table->object.schema)), text(constraint->type),
+            number(system_schema_oid(rows->system, object->schema)), text(constraint->type),
             truth(false), truth(false), truth(index != NULL || !constraint->check->not_valid),
-            number(of_domain ? 0 : sql_table_oid(table->object.id)),
-            number(of_domain ? sql_table_oid(table->object.id) : 0),
+            number(table ? sql_table_oid(object->id) : 0),
+            number(table ? 0 : sql_table_oid(object->id)),
             number(index == NULL ? 0 : constraint->oid), number(0), text(" "), text(" "), text(" "),
-            truth(index != NULL), text(of_domain ? NULL : arena_printf(arena, "{%s}", columns)),
+            truth(index != NULL), text(table ? arena_printf(arena, "{%s}", columns) : NULL),
             text(NULL),
             text(index != NULL ? NULL
-                               : sql_expr_text(arena, system_condition(rows->system, table,
+                               : sql_expr_text(arena, system_condition(rows->system, object,
                                                                        constraint->check->text,
                                                                        constraint->check->bound))));
     }

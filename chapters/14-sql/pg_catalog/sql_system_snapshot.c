@@ -47,9 +47,11 @@ static void add_constraint(struct sql_system *system, struct system_constraint *
 
 /* Those without an index have OIDs from behind the last one of the table's indexes. */
 static void add_constraints(struct sql_system *system, struct system_constraint **constraints,
-                            const struct sql_table *table) {
-    uint32_t last = sql_table_oid(table->object.id) + 255;
-    for (uint32_t i = 0; i < table->index_count; i++) {
+                            const struct sql_object *object) {
+    const struct sql_table *table = sql_object_relation(object);
+    struct sql_shape shape = sql_object_shape(object);
+    uint32_t last = sql_table_oid(object->id) + 255;
+    for (uint32_t i = 0; table && i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         if (!index->constraint || index->state != SQL_PUBLIC) continue;
         add_constraint(
@@ -57,24 +59,24 @@ static void add_constraints(struct sql_system *system, struct system_constraint 
             (struct system_constraint){.oid = system_index_oid(table->object.id, index->id),
                                        .name = index->name,
                                        .type = i == 0 ? "p" : "u",
-                                       .table = table,
+                                       .object = object,
                                        .index = index});
     }
-    for (uint32_t i = 0; i < table->check_count; i++) {
-        const struct sql_table_check *check = &table->checks[i];
+    for (uint32_t i = 0; i < shape.check_count; i++) {
+        const struct sql_table_check *check = &shape.checks[i];
         if (check->state != SQL_PUBLIC) continue;
         add_constraint(
             system, constraints,
             (struct system_constraint){
-                .oid = last--, .name = check->name, .type = "c", .table = table, .check = check});
+                .oid = last--, .name = check->name, .type = "c", .object = object, .check = check});
     }
-    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
+    for (uint32_t i = 0; table && i < table->foreign_key_count; i++) {
         const struct sql_foreign_key *key = &table->foreign_keys[i];
         if (key->state != SQL_PUBLIC) continue;
         add_constraint(
             system, constraints,
             (struct system_constraint){
-                .oid = last--, .name = key->name, .type = "f", .table = table, .key = key});
+                .oid = last--, .name = key->name, .type = "f", .object = object, .key = key});
     }
 }
 
@@ -129,12 +131,10 @@ static void arrange(struct sql_system *system, struct sql_catalog_objects stored
         } else if (sql_object_type(object)) {
             ARENA_GROW(&system->arena, system->types, system->type_count);
             system->types[system->type_count++] = object;
-            add_constraints(system, &constraints,
-                            sql_object_parts(object, ARENA_NEW(&system->arena, struct sql_table)));
         } else if (sql_is_relation(object)) {
             add_relations(system, &relations, sql_object_table(object));
-            add_constraints(system, &constraints, sql_object_table(object));
         }
+        add_constraints(system, &constraints, object);
     }
     if (relations) {
         struct system_relation *by_name =
@@ -240,14 +240,15 @@ static enum status read_subjects(struct loader *loader, const struct system_look
 }
 
 static enum status want_mentioned(struct loader *loader, const struct sql_object *object) {
-    const struct sql_table *table = SQL_PARTS(object);
+    const struct sql_table *table = sql_object_relation(object);
+    struct sql_shape shape = sql_object_shape(object);
     const RoutineDescriptor *function = sql_object_routine(object);
     if (object->kind != AST_SCHEMA && strcmp(object->schema, "public") != 0)
         TRY(want_named(loader, "", object->schema));
-    for (uint32_t i = 0; i < table->foreign_key_count; i++)
+    for (uint32_t i = 0; table && i < table->foreign_key_count; i++)
         want(loader, table->foreign_keys[i].parent_id);
-    for (uint32_t i = 0; i < table->column_count; i++)
-        want(loader, table->columns[i].sequence_id);
+    for (uint32_t i = 0; i < shape.column_count; i++)
+        want(loader, shape.columns[i].sequence_id);
     for (uint32_t i = 0; i < object->copies.enum_count; i++)
         want(loader, sql_table_id(object->copies.enums[i].type));
     if (function) want(loader, function->result_table);
@@ -257,13 +258,13 @@ static enum status want_mentioned(struct loader *loader, const struct sql_object
 /* A name is printed with its schema if an object earlier in the search path hides it. */
 static enum status want_hiding(struct loader *loader, const struct sql_object *object) {
     const char *const *path = loader->catalog->path;
-    const struct sql_table *table = SQL_PARTS(object);
+    const struct sql_table *table = sql_object_relation(object);
     size_t position = 0;
     while (path[position] && strcmp(path[position], object->schema) != 0)
         position++;
     for (size_t s = 0; path[position] && s < position; s++) {
         TRY(want_named(loader, path[s], object->name));
-        for (uint32_t i = 0; i < table->index_count; i++) {
+        for (uint32_t i = 0; table && i < table->index_count; i++) {
             if (table->indexes[i].name) TRY(want_named(loader, path[s], table->indexes[i].name));
         }
     }

@@ -14,7 +14,6 @@
 #include "sql_catalog_store.h"
 #include "sql_index_ddl.h"
 #include "sql_job.h"
-#include "sql_parts.h"
 #include "sql_path.h"
 #include "sql_portal.h"
 #include "sql_references.h"
@@ -104,30 +103,19 @@ enum status sql_describe_feed(struct sql_session *session, struct sql_prepared *
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
-static enum status find_table(struct sql_session *session, struct sql_catalog_pins *pins,
-                              const struct ast_relation *relation, const struct sql_object **out,
-                              struct sql_error *error) {
-    session->context.catalog.pins = pins;
-    enum status status = sql_catalog_view_read(&session->context.catalog, relation->schema,
-                                               relation->name, out, error);
-    session->context.catalog.pins = NULL;
-    return status;
-}
-
 enum status sql_command_show_tables(struct sql_command *command) {
     struct sql_session *session = command->session;
     struct text_rows rows = rows_of(command);
     struct sql_catalog_names names;
     sql_transaction(&session->context);
     TRY(sql_catalog_list(&session->context.catalog, command->arena, &names, command->error));
-    struct sql_catalog_view unvalidated = session->context.catalog;
-    unvalidated.loose = true; /* an object's kind never changes */
     for (size_t i = 0; i < names.count; i++) {
-        if (names.items[i].what.index_id != 0 || names.items[i].schema[0] == '\0') continue;
-        struct sql_catalog_ids id = {&names.items[i].what.table_id, 1};
-        struct sql_catalog_objects found = {0};
-        TRY(sql_catalog_read_some(&unvalidated, id, command->arena, &found, command->error));
-        if (found.count == 0 || !sql_is_relation(found.items[0])) continue;
+        enum ast_relation_kind kind;
+        if (names.items[i].schema[0] == '\0') continue;
+        enum status status = sql_catalog_read_kind(&session->context.catalog, names.items[i].what,
+                                                   &kind, command->error);
+        if (status != STATUS_NOT_FOUND) TRY(status);
+        if (status == STATUS_NOT_FOUND || kind == AST_INDEX || !sql_kind(kind)->relkind) continue;
         const char **row = add_row(&rows);
         row[0] = names.items[i].schema;
         row[1] = names.items[i].name;
@@ -172,16 +160,14 @@ enum status sql_command_show_columns(struct sql_command *command) {
     struct text_rows rows = rows_of(command);
     const struct ast_relation *relation = command->statement->relation;
     struct sql_catalog_pins pins = {0};
-    const struct sql_object *found;
+    const struct sql_table *table;
     sql_transaction(&session->context);
-    enum status status = find_table(session, &pins, relation, &found, command->error);
-    if (status == STATUS_NOT_FOUND) {
-        return sql_error_set_at(command->error, relation->position, SQLSTATE_UNDEFINED_TABLE,
-                                "relation \"%s\" does not exist", relation->name);
-    }
-    TRY(status);
-    const struct sql_table *table = SQL_PARTS(found);
-    for (uint32_t c = 0; c < table->column_count; c++) {
+    session->context.catalog.pins = &pins;
+    enum status status = sql_catalog_read_relation(&session->context.catalog, relation, false,
+                                                   &table, command->error);
+    session->context.catalog.pins = NULL;
+    if (status == STATUS_INVALID) sql_error_locate(command->error, relation->position);
+    for (uint32_t c = 0; status == STATUS_OK && c < table->column_count; c++) {
         const struct sql_table_column *column = &table->columns[c];
         if (!sql_column_is_visible(column)) continue;
         const char **row = add_row(&rows);
@@ -197,7 +183,7 @@ enum status sql_command_show_columns(struct sql_command *command) {
         row[3] = column->default_text;
         row[4] = key_position(table, c, command->arena);
     }
-    status = give_texts(command, &rows);
+    if (status == STATUS_OK) status = give_texts(command, &rows);
     sql_catalog_pins_release(&pins);
     return status;
 }
@@ -314,20 +300,7 @@ enum status sql_command_tables(struct sql_command *command) {
         return sql_error_set(command->error, SQLSTATE_ACTIVE_TRANSACTION,
                              "VACUUM cannot run inside a transaction block");
     }
-    for (size_t i = 0; i < tables->count; i++) {
-        struct sql_catalog_pins pins = {0};
-        const struct sql_object *object;
-        if (sql_system_has_table(&session->context, tables->items[i].schema, tables->items[i].name))
-            continue;
-        enum status status = find_table(session, &pins, &tables->items[i], &object, command->error);
-        sql_catalog_pins_release(&pins);
-        if (status != STATUS_NOT_FOUND) TRY(status);
-        if (status == STATUS_OK) continue;
-        return sql_error_set(command->error, SQLSTATE_UNDEFINED_TABLE,
-                             "relation \"%s\" does not exist", tables->items[i].name);
-    }
-    return tables->analyze ? sql_analyze(&session->context, tables, command->arena, command->error)
-                           : STATUS_OK;
+    return sql_analyze(&session->context, tables, command->arena, command->error);
 }
 
 /* ---- others ---------------------------------------------------------------------------------- */
@@ -361,12 +334,11 @@ static enum status set_constraints_in(struct sql_command *command, const char *s
     TRY(system_for(context, &(struct system_lookup){.scope = SYSTEM_ALL}, &system, command->error));
     for (size_t i = 0; i < system->constraint_count; i++) {
         const struct system_constraint *constraint = &system->constraints[i];
-        if (strcmp(constraint->name, name) != 0 ||
-            strcmp(constraint->table->object.schema, schema) != 0)
+        if (strcmp(constraint->name, name) != 0 || strcmp(constraint->object->schema, schema) != 0)
             continue;
         *found = true;
         if (constraint->key && constraint->key->deferrable)
-            TRY(sql_references_set_mode(context, constraint->table->object.id, name, deferred,
+            TRY(sql_references_set_mode(context, constraint->object->id, name, deferred,
                                         command->error));
         else if (deferred)
             return sql_error_set(command->error, SQLSTATE_WRONG_OBJECT_TYPE,
@@ -387,9 +359,10 @@ static enum status set_constraints(struct sql_command *command) {
         for (const char *const *at = name->schema ? written : context->path.names; *at && !found;
              at++)
             TRY(set_constraints_in(command, *at, name->name, &found));
-        if (!found)
-            return sql_error_set(command->error, SQLSTATE_UNDEFINED_OBJECT,
-                                 "constraint \"%s\" does not exist", name->name);
+        if (found) continue;
+        TRY(sql_catalog_check_schema(&context->catalog, name->schema, command->error));
+        return sql_error_set(command->error, SQLSTATE_UNDEFINED_OBJECT,
+                             "constraint \"%s\" does not exist", name->name);
     }
     return STATUS_OK;
 }

@@ -7,7 +7,6 @@
 #include "row_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_globals.h"
-#include "sql_parts.h"
 
 enum { NAMES_SHOWN = 3, CALLS_MAX = 16, MEMORY_BYTES = 256 * 1024 * 1024, ETCD_TABLE_ID = 1 };
 #define READ_LIMIT_NS (10 * NS_PER_S)
@@ -57,7 +56,7 @@ static void add_table(struct range_names *names, const struct sql_table *table,
                       const struct sql_globals *globals, struct arena *scratch) {
     const DatabaseDescriptor *database = sql_database_by_id(globals, table->object.database_id);
     const char *name = table->object.name;
-    if (!database || !sql_has_rows(&table->object)) return;
+    if (!database) return;
     if (table->object.database_id != 0)
         name = arena_printf(scratch, "%s.%s.%s", database->name, table->object.schema, name);
     else if (strcmp(table->object.schema, "public") != 0)
@@ -82,7 +81,8 @@ static void replace_spans(struct range_names *names, const struct sql_catalog_ob
     add_span(names, SQL_CATALOG_TABLE_ID, 0, "(catalog)");
     add_span(names, ETCD_TABLE_ID, 0, "(etcd)");
     for (size_t i = 0; i < tables->count; i++)
-        add_table(names, SQL_PARTS(tables->items[i]), globals, scratch);
+        if (sql_has_rows(tables->items[i]))
+            add_table(names, sql_object_table(tables->items[i]), globals, scratch);
     qsort(names->spans.spans, names->spans.n_spans, sizeof(Cairn__NamedSpan *), by_start);
 }
 

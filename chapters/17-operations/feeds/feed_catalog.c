@@ -18,12 +18,11 @@
 static enum status add_table(struct sql_catalog_view *view, const struct ast_relation *name,
                              struct arena *arena, struct feed_definition *feed,
                              struct sql_error *error) {
-    const struct sql_object *object = NULL;
-    enum status status = sql_catalog_view_read(view, name->schema, name->name, &object, error);
-    if (status == STATUS_NOT_FOUND)
-        return sql_error_set_at(error, name->position, SQLSTATE_UNDEFINED_TABLE,
-                                "relation \"%s\" does not exist", name->name);
+    const struct sql_table *table;
+    enum status status = sql_catalog_read_relation(view, name, false, &table, error);
+    if (status == STATUS_INVALID) sql_error_locate(error, name->position);
     TRY(status);
+    const struct sql_object *object = &table->object;
     if (object->kind != AST_TABLE)
         return sql_error_set_at(error, name->position, SQLSTATE_WRONG_OBJECT_TYPE,
                                 "\"%s\" is not a table", name->name);

@@ -226,21 +226,31 @@ void pl_compact(struct pl_frame *frame) {
 
 /* ---- declarations ---------------------------------------------------------------------------- */
 
-/* NOT_FOUND leaves the error alone. */
-static enum status find_row_type(struct pl_frame *frame, const char *schema, const char *name,
-                                 struct pl_value *out) {
+/* Fails with 42809 for an index. NOT_FOUND leaves the error alone. */
+static enum status find_relation(struct pl_frame *frame, const char *schema, const char *name,
+                                 const struct sql_table **out, struct sql_error *error) {
     const struct sql_object *object;
     if (!frame->context) return STATUS_NOT_FOUND;
     struct sql_catalog_view *view = &frame->context->catalog;
     struct sql_catalog_pins *pins = view->pins;
     view->pins = &view->used;
-    enum status status = sql_system_find_table(frame->context, schema, name, &object, frame->error);
+    enum status status = sql_system_find_table(frame->context, schema, name, &object, error);
     view->pins = pins;
     TRY(status);
-    if (!sql_is_relation(object)) return STATUS_NOT_FOUND;
+    *out = sql_object_relation(object);
+    return *out ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* t%ROWTYPE, or the name of a table as a type. */
+static enum status find_row_type(struct pl_frame *frame, const struct ast_type *type,
+                                 struct pl_value *out, struct sql_error *error) {
+    const struct sql_table *table;
+    TRY(find_relation(frame, type->schema, type->name, &table, error));
+    if (!sql_has_row_type(&table->object))
+        return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "relation \"%s\" does not have a composite type", type->name);
     *out = (struct pl_value){.is_record = true, .is_typed = true};
-    out->shape =
-        copy_shape(&frame->values, pl_shape_of_table(&frame->scratch, sql_object_table(object)));
+    out->shape = copy_shape(&frame->values, pl_shape_of_table(&frame->scratch, table));
     return STATUS_OK;
 }
 
@@ -255,8 +265,10 @@ static enum status find_type(struct pl_frame *frame, const struct pl_variable *v
                              struct pl_value *out) {
     const struct ast_type *type = variable->type;
     if (variable->is_row_type) {
-        enum status row = find_row_type(frame, type->schema, type->name, out);
+        enum status row = find_row_type(frame, type, out, frame->error);
         if (row != STATUS_NOT_FOUND) return row;
+        return sql_error_set(frame->error, SQLSTATE_UNDEFINED_TABLE,
+                             "relation \"%s\" does not exist", type->name);
     }
     struct sql_build build = build_of(frame);
     struct sql_typed found;
@@ -264,7 +276,9 @@ static enum status find_type(struct pl_frame *frame, const struct pl_variable *v
     enum status status = sql_bind_declared_type(&build, type, &found, &domain, frame->error);
     if (status == STATUS_OK) *out = null_of(found, domain);
     if (status != STATUS_INVALID || type->array) return status;
-    enum status row = find_row_type(frame, type->schema, type->name, out);
+    struct sql_error why = {0};
+    enum status row =
+        sql_catalog_skip_wrong_kind(find_row_type(frame, type, out, &why), &why, frame->error);
     if (row == STATUS_OK) sql_error_clear(frame->error);
     return row == STATUS_NOT_FOUND ? status : row;
 }
@@ -277,20 +291,23 @@ static enum status copy_type(struct pl_frame *frame, const struct pl_variable *v
         count > 2
             ? NULL
             : pl_find_variable(variable->outer, count > 1 ? names[0] : NULL, names[count - 1]);
-    struct pl_value row = {0};
     if (other) {
         *out = frame->slots[other->slot];
         out->datum = sql_datum_null(out->datum.type);
         out->fields = NULL;
         return STATUS_OK;
     }
-    enum status status =
-        count == 1 ? STATUS_NOT_FOUND
-                   : find_row_type(frame, count > 2 ? names[0] : NULL, names[count - 2], &row);
+    const struct sql_table *table = NULL;
+    struct sql_error why = {0};
+    enum status status = count == 1 ? STATUS_NOT_FOUND
+                                    : find_relation(frame, count > 2 ? names[0] : NULL,
+                                                    names[count - 2], &table, &why);
+    status = sql_catalog_skip_wrong_kind(status, &why, frame->error);
     if (status != STATUS_NOT_FOUND) TRY(status);
-    for (uint32_t i = 0; i < row.shape.count; i++) {
-        *out = null_of(row.shape.fields[i].type, row.shape.fields[i].domain);
-        if (strcmp(row.shape.fields[i].name, names[count - 1]) == 0) return STATUS_OK;
+    int place = table ? sql_table_find_column(table, names[count - 1]) : -1;
+    if (place >= 0) {
+        *out = null_of(table->columns[place].type, table->columns[place].domain);
+        return STATUS_OK;
     }
     return sql_error_set(frame->error, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%s%%TYPE\"",
                          names[count - 1]);
