@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <utlist.h>
 
 #include "codec.h"
 #include "env_impl.h"
@@ -25,11 +26,9 @@ void tracer_install(struct env *env, struct tracer *tracer) {
 
 void tracer_remove(struct env *env) {
     struct tracer *tracer = tracer_of(env);
-    while (tracer->syncs != NULL) {
-        struct trace_span *span = tracer->syncs;
-        tracer->syncs = span->next;
-        trace_span_free(span);
-    }
+    struct trace_span *span, *next;
+    DL_FOREACH_SAFE(tracer->syncs, span, next) { trace_span_free(span); }
+    tracer->syncs = NULL;
     env->core->tracer = NULL;
 }
 
@@ -55,22 +54,14 @@ struct trace_span *trace_begin_root(struct env *env, const char *name, bool forc
     if (tracer == NULL || tracer->suspended || !(forced || is_sampled(tracer))) return NULL;
     struct trace_span *root = begin_span(env, 0, TRACE_SERVER, name);
     root->id = root->root_id = prng_between(&tracer->prng, CALL_MASK + 1, UINT64_MAX) & ~CALL_MASK;
-    root->next = tracer->roots;
-    tracer->roots = root;
+    DL_PREPEND(tracer->roots, root);
     return root;
-}
-
-/* The link to that root, or the NULL at the end of the list. */
-static struct trace_span **find_root(struct tracer *tracer, uint64_t id) {
-    struct trace_span **link = &tracer->roots;
-    while (*link != NULL && (*link)->id != id)
-        link = &(*link)->next;
-    return link;
 }
 
 struct trace_span *trace_begin_call(struct env *env, uint64_t *context, const char *name) {
     if (*context == 0) return NULL;
-    struct trace_span *root = tracer_of(env) != NULL ? *find_root(tracer_of(env), *context) : NULL;
+    struct trace_span *root = NULL;
+    if (tracer_of(env) != NULL) DL_SEARCH_SCALAR(tracer_of(env)->roots, root, id, *context);
     *context = 0;
     if (root == NULL || ++root->calls > TRACE_CALLS_MAX) return NULL;
     struct trace_span *span = begin_span(env, root->id, TRACE_CLIENT, name);
@@ -118,10 +109,9 @@ void trace_end(struct trace_span *span, enum status status) {
     span->end_ns = env_now_ns(span->env);
     if (status != STATUS_OK) trace_set_error(span, status_name(status));
     if (span->parent_id == 0) {
-        *find_root(tracer, span->id) = span->next;
+        DL_DELETE(tracer->roots, span);
         trace_set_number(span, "cairn.calls", span->calls);
     }
-    span->next = NULL;
     tracer->on_span(tracer, span);
 }
 
@@ -135,21 +125,17 @@ void trace_follow_sync(const struct trace_span *parent) {
     struct tracer *tracer = parent != NULL ? tracer_of(parent->env) : NULL;
     if (tracer == NULL || tracer->sync_count == SYNCS_MAX) return;
     struct trace_span *span = trace_begin_child(parent, "wal.fsync");
-    span->next = tracer->syncs;
-    tracer->syncs = span;
+    DL_PREPEND(tracer->syncs, span);
     tracer->sync_count++;
 }
 
 void trace_sync_done(struct env *env, uint64_t start_ns) {
     struct tracer *tracer = tracer_of(env);
     if (tracer == NULL) return;
-    for (struct trace_span **link = &tracer->syncs; *link != NULL;) {
-        struct trace_span *span = *link;
-        if (span->start_ns > start_ns) {
-            link = &span->next;
-            continue;
-        }
-        *link = span->next;
+    struct trace_span *span, *next;
+    DL_FOREACH_SAFE(tracer->syncs, span, next) {
+        if (span->start_ns > start_ns) continue;
+        DL_DELETE(tracer->syncs, span);
         tracer->sync_count--;
         span->start_ns = start_ns;
         trace_end(span, STATUS_OK);

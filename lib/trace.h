@@ -41,8 +41,8 @@ struct trace_span {
     bool failed;
     struct trace_attribute attributes[TRACE_ATTRIBUTES_MAX];
     size_t attribute_count;
-    uint64_t calls;          /* of a root */
-    struct trace_span *next; /* links the span in the tracer's lists, and later in the exporter's */
+    uint64_t calls;                 /* of a root */
+    struct trace_span *prev, *next; /* in the tracer's lists, and later in the exporter's */
 };
 
 /* Embedded in its exporter. Zero what is not set. */

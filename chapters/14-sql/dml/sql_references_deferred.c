@@ -2,6 +2,8 @@
  *
  * They form a list to which a transaction only appends, so ROLLBACK TO cuts off its end. A change
  * of one key's mode is an entry of the same list, and is undone in the same way. */
+#include <utlist.h>
+
 #include "mem.h"
 #include "sql_references_internal.h"
 
@@ -38,7 +40,7 @@ static struct sql_references **deferred_behind(struct sql_context *context,
 
 void references_defer(struct sql_context *context, struct sql_references *references) {
     references->modes = latest_modes(context);
-    *deferred_behind(context, context->deferral.last) = references;
+    LL_APPEND_ELEM(context->deferred, context->deferral.last, references);
     context->deferral.last = references;
 }
 

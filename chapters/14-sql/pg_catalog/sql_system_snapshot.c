@@ -3,6 +3,7 @@
  * A lookup by OID or by name reads a partial snapshot: the objects asked for, and those that their
  * descriptions mention. A scan, or a statement with many lookups, reads the complete one. */
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "codec.h"
 #include "mem.h"
@@ -356,8 +357,8 @@ enum status system_for(struct sql_context *context, const struct system_lookup *
         sql_system_release(system);
         return status;
     }
-    system->older = context->frame.system;
-    *out = context->frame.system = system;
+    LL_PREPEND2(context->frame.system, system, older);
+    *out = system;
     return STATUS_OK;
 }
 
@@ -419,7 +420,7 @@ void sql_system_release(struct sql_system *system) {
 void sql_system_forget(struct sql_context *context) {
     while (context->frame.system) {
         struct sql_system *system = context->frame.system;
-        context->frame.system = system->older;
+        LL_DELETE2(context->frame.system, system, older);
         sql_system_release(system);
     }
     context->upcalls->lock.forget_waits(context);

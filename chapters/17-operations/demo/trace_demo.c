@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "arena.h"
 #include "incident.h"
@@ -77,8 +78,7 @@ static struct latency_span *build_tree(const struct incident *incident,
     for (const struct trace_span *at = incident->spans; at != NULL; at = at->next) {
         if (at->root_id != span->root_id || at->parent_id != span->id) continue;
         struct latency_span *child = build_tree(incident, at, arena);
-        child->next_sibling = tree->times.first_child;
-        tree->times.first_child = child;
+        LL_PREPEND2(tree->times.first_child, child, next_sibling);
     }
     return &tree->times;
 }

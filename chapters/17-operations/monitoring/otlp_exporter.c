@@ -7,6 +7,7 @@
 #include <llhttp.h>
 #include <stdio.h>
 #include <strings.h>
+#include <utlist.h>
 
 #include "mem.h"
 #include "retry.h"
@@ -25,7 +26,7 @@ struct otlp_exporter {
     struct otlp_endpoint endpoint;
     struct prng prng;
 
-    struct trace_span *first, *last;
+    struct trace_span *queue; /* oldest first */
     size_t queued;
 
     struct stream *stream; /* of the request in progress, or NULL */
@@ -50,8 +51,8 @@ static void set_queued(struct otlp_exporter *exporter, size_t count) {
 
 static void dequeue(struct otlp_exporter *exporter, size_t count, struct counter *outcome) {
     for (size_t i = 0; i < count; i++) {
-        struct trace_span *span = exporter->first;
-        exporter->first = span->next;
+        struct trace_span *span = exporter->queue;
+        DL_DELETE(exporter->queue, span);
         trace_span_free(span);
     }
     counter_add(outcome, count);
@@ -85,11 +86,7 @@ static void enqueue(struct tracer *tracer, struct trace_span *span) {
         trace_span_free(span);
         return;
     }
-    if (exporter->first == NULL)
-        exporter->first = span;
-    else
-        exporter->last->next = span;
-    exporter->last = span;
+    DL_APPEND(exporter->queue, span);
     set_queued(exporter, exporter->queued + 1);
     schedule(exporter);
 }
@@ -174,7 +171,7 @@ static void on_open(void *arg, struct stream *stream) {
     const struct otlp_exporter *exporter = arg;
     struct env *env = exporter->env;
     struct buf request = BUF_INIT;
-    struct otlp_batch batch = {.first = exporter->first,
+    struct otlp_batch batch = {.first = exporter->queue,
                                .count = exporter->batch_count,
                                .node_id = env_log(env)->node_id,
                                .wall_offset_ns = env_wall_ns(env) - env_now_ns(env)};

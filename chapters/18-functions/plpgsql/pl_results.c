@@ -2,6 +2,8 @@
  *
  * As in PostgreSQL, the function runs to its end before the caller sees a row, and a handled error
  * does not take back the rows that were returned before it. */
+#include <utlist.h>
+
 #include "pl_frame.h"
 #include "routine_statements.h"
 
@@ -27,7 +29,7 @@ static enum status add_row(struct pl_frame *frame, const struct sql_result_colum
             TRY(pl_check_domain(frame, column->domain_oid, &value));
         row->values[c] = sql_datum_dup(rows->arena, &value);
     }
-    *(rows->last ? &rows->last->next : &rows->first) = row;
+    LL_APPEND_ELEM(rows->first, rows->last, row);
     rows->last = row;
     (void)pace_step(arena_pace(rows->arena), routine->n_columns * STEPS_A_VALUE);
     return sql_arena_check(rows->arena, frame->error);

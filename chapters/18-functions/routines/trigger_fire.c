@@ -7,6 +7,7 @@
  * A row has a value for each column of the table. The visible columns come first, and are the
  * fields of NEW and OLD. */
 #include <assert.h>
+#include <utlist.h>
 
 #include "mem.h"
 #include "routine_call.h"
@@ -428,8 +429,8 @@ static enum status begin_event(struct sql_trigger_write *dml, enum sql_row_event
     bool is_first = !event;
     if (is_first) {
         event = ARENA_NEW(&log->arena, struct statement_event);
-        *event = (struct statement_event){table->object.id, kind, NULL, log->events};
-        log->events = event;
+        *event = (struct statement_event){table->object.id, .kind = kind};
+        LL_PREPEND(log->events, event);
     }
     event->last = firing;
     assert(firing->statement_count < ARRAY_LEN(firing->statements));

@@ -4,6 +4,8 @@
  * That is all it takes to prevent phantoms (txn.h). */
 #include "gin_search.h"
 
+#include <utlist.h>
+
 #include "mem.h"
 #include "row_codec.h"
 
@@ -127,11 +129,10 @@ struct gin_postings *gin_open_term(struct gin_query *query, struct slice term) {
     *list = (struct stored_list){.postings = {.arena = &query->arena, .read = read_term},
                                  .request = query->request,
                                  .start = term_start(query, term, true),
-                                 .page_rows = FIRST_PAGE_ROWS,
-                                 .next = query->open};
+                                 .page_rows = FIRST_PAGE_ROWS};
     list->end = prefix_end(&query->arena, list->start);
     arena_init_from(&list->page, query->request->memory);
-    query->open = list;
+    LL_PREPEND(query->open, list);
     query->term_count++;
     return &list->postings;
 }

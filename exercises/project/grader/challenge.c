@@ -1,12 +1,11 @@
 /* challenge.c - the list of challenges, their scores, and the limits that several share. */
 #include "challenge.h"
 
+#include <utlist.h>
+
 static struct challenge *first;
 
-void challenge_register(struct challenge *challenge) {
-    challenge->next = first;
-    first = challenge;
-}
+void challenge_register(struct challenge *challenge) { LL_PREPEND(first, challenge); }
 
 const struct challenge *challenge_first(void) { return first; }
 

@@ -1,5 +1,7 @@
 /* disks.c - remembers each node's file operations until a sync covers them, so that a failure can
  * say what a power cut undid. The simulator does the undoing. */
+#include <utlist.h>
+
 #include "moments.h"
 #include "recorder.h"
 
@@ -134,9 +136,8 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
     if (mode == FILE_READ) return STATUS_OK;
     unsigned node = cluster_node_of(env);
     struct watched_file *file = MEM_NEW(struct watched_file);
-    *file =
-        (struct watched_file){*(*out)->ops, (*out)->ops, node, mem_strdup(path), disks[node].files};
-    disks[node].files = file;
+    *file = (struct watched_file){*(*out)->ops, (*out)->ops, node, .path = mem_strdup(path)};
+    LL_PREPEND(disks[node].files, file);
     file->ops.write_at = on_write;
     file->ops.truncate = on_truncate;
     file->ops.sync = on_sync;

@@ -1,4 +1,6 @@
 /* logs.c - the rules for a node's log and commit index. */
+#include <utlist.h>
+
 #include "moments.h"
 #include "replicas.h"
 
@@ -62,12 +64,12 @@ static _Noreturn void fail_matching(const struct change *change, uint64_t index,
 
 static void check_matching(const struct change *change, uint64_t index) {
     const uint64_t *terms = change->replica->terms;
-    struct version **list = &change->group->slots[index].versions, *known = *list;
-    while (known && known->term != terms[index])
-        known = known->next;
+    struct version *known;
+    LL_SEARCH_SCALAR(change->group->slots[index].versions, known, term, terms[index]);
     if (!known) {
-        struct version version = {terms[index], terms[index - 1], change->node, *list};
-        *list = mem_dup(&version, sizeof(version));
+        known = MEM_NEW(struct version);
+        *known = (struct version){terms[index], terms[index - 1], .node = change->node};
+        LL_PREPEND(change->group->slots[index].versions, known);
     } else if (known->previous_term != terms[index - 1]) {
         fail_matching(change, index, known);
     }

@@ -1,4 +1,6 @@
 /* recorder_writes.c - compares the recorded, unsynced writes with what a power cut has left. */
+#include <utlist.h>
+
 #include "env_sim_impl.h"
 #include "grader.h"
 #include "recorder.h"
@@ -19,24 +21,22 @@ void recorder_write(unsigned node, const char *const *path, uint64_t offset, str
     recorder_disk(node, status, "write", *path, "write %zu B at %" PRIu64 " of %s", data.len,
                   offset, *path);
     if (status != STATUS_OK || data.len == 0 || recorder_last_event() == 0) return;
-    struct write write = {recorder_last_event(), offset, path, BUF_INIT, unsynced[node]};
-    buf_append_slice(&write.data, data);
-    unsynced[node] = mem_dup(&write, sizeof(write));
+    struct write *write = MEM_NEW(struct write);
+    *write = (struct write){recorder_last_event(), offset, .path = path};
+    buf_append_slice(&write->data, data);
+    LL_PREPEND(unsynced[node], write);
 }
 
-static void drop_write(struct write **link) {
-    struct write *write = *link;
-    *link = write->next;
+static void drop_write(unsigned node, struct write *write) {
+    LL_DELETE(unsynced[node], write);
     buf_deinit(&write->data);
     mem_free(write);
 }
 
 void recorder_forget_writes(unsigned node, const char *path) {
-    for (struct write **link = &unsynced[node]; *link;) {
-        if (strcmp(*(*link)->path, path) == 0)
-            drop_write(link);
-        else
-            link = &(*link)->next;
+    struct write *write, *next;
+    LL_FOREACH_SAFE(unsynced[node], write, next) {
+        if (strcmp(*write->path, path) == 0) drop_write(node, write);
     }
 }
 
@@ -76,6 +76,6 @@ static void check_write(unsigned node, const struct write *write) {
 }
 
 void recorder_check_writes(unsigned node) {
-    for (; unsynced[node]; drop_write(&unsynced[node]))
+    for (; unsynced[node]; drop_write(node, unsynced[node]))
         check_write(node, unsynced[node]);
 }

@@ -3,6 +3,8 @@
  * Writers retry until they succeed. Readers stay with one node each, so that a deposed leader is
  * still asked. A key's history is checked after every read, which identifies the first wrong reply.
  * The checker takes short histories, so a busy key is retired and a new one takes its place. */
+#include <utlist.h>
+
 #include "codec.h"
 #include "grader.h"
 #include "linearizable.h"
@@ -26,8 +28,7 @@ static struct key *pick_key(void) {
     if (!*slot || (*slot)->count >= OPS_PER_KEY) {
         *slot = MEM_NEW(struct key);
         (*slot)->name = mem_printf("%c%u", (char)cluster_random('a', 'z'), ++count);
-        (*slot)->older = newest;
-        newest = *slot;
+        LL_PREPEND2(newest, *slot, older);
     }
     return *slot;
 }

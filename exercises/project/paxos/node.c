@@ -1,5 +1,7 @@
 /* node.c - client connections. Every request goes through the log, as a random ID and the line.
  * A node without a quorum does not reply. */
+#include <utlist.h>
+
 #include "codec.h"
 #include "mem.h"
 #include "paxos.h"
@@ -54,10 +56,7 @@ static void client_closed(void *arg, struct stream *stream, enum status reason) 
     (void)stream;
     (void)reason;
     struct connection *connection = arg;
-    struct connection **link = &connection->node->connections;
-    while (*link != connection)
-        link = &(*link)->next;
-    *link = connection->next;
+    LL_DELETE(connection->node->connections, connection);
     buf_deinit(&connection->request);
     mem_free(connection);
 }
@@ -88,8 +87,8 @@ static void client_accepted(void *arg, struct stream *stream) {
                                                   .on_close = client_closed};
     struct node *node = arg;
     struct connection *connection = MEM_NEW(struct connection);
-    *connection = (struct connection){.next = node->connections, .node = node, .stream = stream};
-    node->connections = connection;
+    *connection = (struct connection){.node = node, .stream = stream};
+    LL_PREPEND(node->connections, connection);
     stream_set_handler(stream, &handler, connection);
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "mem.h"
 #include "project.h"
@@ -16,12 +17,13 @@ struct cell {
     long long sequence; /* of a client's last request */
 };
 
-static struct cell *find_or_add(struct cell **link, const char *name) {
-    for (; *link != NULL; link = &(*link)->next)
-        if (strcmp((*link)->name, name) == 0) return *link;
-    *link = MEM_NEW(struct cell);
-    (*link)->name = mem_strdup(name);
-    return *link;
+static struct cell *find_or_add(struct cell **list, const char *name) {
+    for (struct cell *cell = *list; cell != NULL; cell = cell->next)
+        if (strcmp(cell->name, name) == 0) return cell;
+    struct cell *cell = MEM_NEW(struct cell);
+    cell->name = mem_strdup(name);
+    LL_APPEND(*list, cell);
+    return cell;
 }
 
 static void replace_text(struct cell *cell, char *text) {
