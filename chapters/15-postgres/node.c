@@ -45,6 +45,7 @@ struct node {
     struct kv *kv;
     struct txn_manager *txns;
     struct co_pool *coroutines;
+    struct tasks *tasks;
     struct sql_server *sql;
     struct pg_server *pg;
     struct port *port;
@@ -150,6 +151,7 @@ static void open_sql(struct node *node) {
         .kv = node->kv, .env = node->env, .tickets = node->tickets, .metrics = node->metrics};
     node->txns = txn_manager_new(&txns);
     node->coroutines = co_pool_new(node->env, MAX_COROUTINES);
+    node->tasks = tasks_new(node->env);
     struct sql_server_options sql = {.env = node->env,
                                      .engine = node->engine,
                                      .txns = node->txns,
@@ -158,7 +160,8 @@ static void open_sql(struct node *node) {
                                      .applied_entries = store_applied_entries(node->metrics),
                                      .node_id = NODE_ID,
                                      .spill_dir = node->options.data,
-                                     .coroutines = node->coroutines};
+                                     .coroutines = node->coroutines,
+                                     .tasks = node->tasks};
     node->sql = sql_server_new(&sql);
 }
 
@@ -202,7 +205,9 @@ static void node_close(struct node *node) {
     store_close(node->mvcc.store); /* first: what ends below asks for nothing new */
     port_free(node->port);
     pg_server_free(node->pg);
+    tasks_stop(node->tasks);
     sql_server_free(node->sql);
+    tasks_free(node->tasks);
     txn_manager_free(node->txns);
     kv_local_free(node->kv);
     replica_set_free(node->replicas);

@@ -177,7 +177,7 @@ static void analyzer_run(void *arg) {
 }
 
 void sql_analyzer_start(struct sql_server *server) {
-    if (!server->options.tasks || server->options.analyze_after_ns == 0) return;
+    if (server->options.analyze_after_ns == 0) return;
     struct sql_analyzer *analyzer = MEM_NEW(struct sql_analyzer);
     analyzer->server = server;
     analyzer->small.analyzer = analyzer->large.analyzer = analyzer;

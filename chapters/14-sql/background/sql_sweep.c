@@ -130,7 +130,6 @@ static void deinit(void *arg) {
 
 void sql_sweep_start(struct sql_server *server) {
     struct tasks *tasks = server->options.tasks;
-    if (tasks == NULL) return;
     struct sql_sweep *sweep = server->sweep = TASKS_NEW(tasks, struct sql_sweep, deinit);
     sweep->server = server;
     sql_reclaim_init(&sweep->reclaim, &server->options);
@@ -139,14 +138,12 @@ void sql_sweep_start(struct sql_server *server) {
     task_start(tasks, run, sweep, NULL);
 }
 
-void sql_sweep_wake(struct sql_server *server) {
-    if (server->sweep != NULL) task_event_set(&server->sweep->wanted);
-}
+void sql_sweep_wake(struct sql_server *server) { task_event_set(&server->sweep->wanted); }
 
 void sql_sweep_note_temporary(struct sql_context *context) {
     struct sql_sweep *sweep = context->server->sweep;
     size_t length = strlen(context->path.temporary);
-    if (sweep == NULL || length == 0) return;
+    if (length == 0) return;
     struct sql_ended_schema *schema = mem_alloc(sizeof(*schema) + length + 1);
     *schema = (struct sql_ended_schema){sweep->ended, context->catalog.database_id};
     memcpy(schema->name, context->path.temporary, length + 1);
@@ -155,7 +152,6 @@ void sql_sweep_note_temporary(struct sql_context *context) {
 
 void sql_sweep_node_removed(struct sql_server *server, uint64_t node_id) {
     struct sql_sweep *sweep = server->sweep;
-    if (sweep == NULL) return;
     MEM_GROW(sweep->removed, sweep->removed_count, sweep->removed_capacity);
     sweep->removed[sweep->removed_count++] = node_id;
     server->leftovers = true;

@@ -21,7 +21,6 @@ enum { SQL_LOCK_EPOCHS = 1024 };
 
 struct sql_server {
     struct sql_server_options options;
-    struct tasks *own_tasks; /* options.tasks, if the server has made them */
     const struct sql_upcalls *upcalls;
     struct budget memory;           /* of all sessions */
     struct budget superuser_memory; /* between `memory` and their sessions */
@@ -37,12 +36,12 @@ struct sql_server {
     char max_connections[24], reserved_connections[24];
     struct sql_activity_registry registry;
     struct sql_converter *converters[SQL_ENCODING_COUNT]; /* opened on first use */
-    struct sql_advisory *advisory; /* NULL: this node keeps no advisory locks */
+    struct sql_advisory *advisory;
     /* How many table locks were announced to this node, by table id modulo the size. */
     uint32_t lock_epochs[SQL_LOCK_EPOCHS];
-    struct sql_context *temporary;      /* sessions with temporary tables */
-    bool leftovers;                     /* temporary tables of ended sessions may remain */
-    struct sql_sweep *sweep;            /* NULL: this node sweeps nothing */
+    struct sql_context *temporary; /* sessions with temporary tables */
+    bool leftovers;                /* temporary tables of ended sessions may remain */
+    struct sql_sweep *sweep;
     struct sql_analyzer *analyzer;      /* NULL: it analyzes only when told to */
     struct sql_spreader *spreader;      /* NULL: it has never been needed */
     struct sql_changes *changes;        /* the analyzer's counts; NULL without one */

@@ -18,6 +18,7 @@ struct sql_solo {
     struct kv *kv;
     struct txn_manager *txns;
     struct co_pool *coroutines;
+    struct tasks *tasks;
     struct sql_server *server;
 };
 
@@ -29,6 +30,7 @@ static void make_server(struct sql_solo *solo, const char *dir,
         .kv = solo->kv, .env = node->env, .tickets = node->tickets, .metrics = node->metrics};
     solo->txns = txn_manager_new(&txns);
     solo->coroutines = co_pool_new(node->env, COROUTINES_MAX);
+    solo->tasks = tasks_new(node->env);
     struct sql_server_options server = {.env = node->env,
                                         .txns = solo->txns,
                                         .engine = node->engine,
@@ -40,7 +42,8 @@ static void make_server(struct sql_solo *solo, const char *dir,
                                         .authenticates = given->authenticates,
                                         .derive_verifier = given->derive_verifier,
                                         .derive_verifier_arg = given->derive_verifier_arg,
-                                        .coroutines = solo->coroutines};
+                                        .coroutines = solo->coroutines,
+                                        .tasks = solo->tasks};
     memcpy(server.plugins, given->plugins, sizeof server.plugins);
     solo->server = sql_server_new(&server);
 }
@@ -74,7 +77,9 @@ enum status sql_solo_open_with(const struct sql_server_options *server, const ch
 void sql_solo_close(struct sql_solo *solo) {
     if (solo == NULL) return;
     store_close(solo->node.mvcc.store);
+    tasks_stop(solo->tasks);
     sql_server_free(solo->server);
+    tasks_free(solo->tasks);
     co_pool_free(solo->coroutines);
     txn_manager_free(solo->txns);
     solo_node_close(&solo->node);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "env_sim.h"
 #include "group_node.h"
@@ -27,6 +28,7 @@ struct sql_member {
     struct leader_draws draws;
     struct kv *router;
     struct txn_manager *txns;
+    struct tasks *tasks;
     struct sql_server *sql;
     struct tracer tracer;
 };
@@ -59,8 +61,7 @@ static void collect_span(struct tracer *tracer, struct trace_span *span) {
     uint64_t duration_ns = span->end_ns - span->start_ns;
     span->end_ns = sim_now_ns(world.sim);
     span->start_ns = span->end_ns - duration_ns;
-    span->next = world.out->spans;
-    world.out->spans = span;
+    LL_PREPEND(world.out->spans, span);
 }
 
 static void *open_store(const struct group_node_parts *parts) {
@@ -102,13 +103,15 @@ static enum status serve_sql(void *store, const struct group_node_parts *parts,
                                        .tickets = store_tickets(store),
                                        .metrics = parts->metrics};
     member->txns = txn_manager_new(&txns);
+    member->tasks = tasks_new(parts->env);
     struct sql_server_options sql = {.env = parts->env,
                                      .txns = member->txns,
                                      .engine = parts->engine,
                                      .tickets = store_tickets(store),
                                      .metrics = parts->metrics,
                                      .applied_entries = store_applied_entries(parts->metrics),
-                                     .node_id = parts->node_id};
+                                     .node_id = parts->node_id,
+                                     .tasks = member->tasks};
     member->sql = sql_server_new(&sql);
     return STATUS_OK;
 }
@@ -117,7 +120,9 @@ static void stop_sql(void *store) {
     const struct sql_member *member = member_of(store);
     tracer_remove(member->parts->env);
     store_close(store);
+    tasks_stop(member->tasks);
     sql_server_free(member->sql);
+    tasks_free(member->tasks);
     txn_manager_free(member->txns);
     kv_router_free(member->router);
 }
@@ -255,9 +260,6 @@ void incident_deinit(struct incident *incident) {
         buf_deinit(&incident->before[i]);
         buf_deinit(&incident->after[i]);
     }
-    while (incident->spans != NULL) {
-        struct trace_span *span = incident->spans;
-        incident->spans = span->next;
-        trace_span_free(span);
-    }
+    struct trace_span *span, *next;
+    LL_FOREACH_SAFE(incident->spans, span, next) { trace_span_free(span); }
 }

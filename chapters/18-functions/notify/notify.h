@@ -14,7 +14,7 @@ struct rpc_server;
 
 enum { METHOD_NOTIFY_WAKE = 0x1801 }; /* never reused */
 
-/* For sql_server_options.plugins. LISTEN needs sql_server_options.coroutines. */
+/* For sql_server_options.plugins. */
 extern const struct sql_plugin notify_plugin;
 
 /* Registers the handler for other nodes' wake-ups. Free `rpc` and `server` together, without
