@@ -47,36 +47,29 @@ static uint64_t majority_heard_ns(const struct cairn_node *node) {
     return median_ns;
 }
 
-static uint64_t measure_silence_ns(struct cairn_node *node) {
-    struct isolation_watch *watch = &node->isolation;
-    uint64_t latest_ns = majority_heard_ns(node);
-    uint64_t now_ns = env_now_ns(node->env); /* second, because the clock goes on */
-    /* If this poll is late, the loop was stalled and could not hear anybody meanwhile. */
-    watch->majority_heard_ns += now_ns - watch->timer.deadline_ns;
-    if (latest_ns > watch->majority_heard_ns) watch->majority_heard_ns = latest_ns;
-    assert(watch->majority_heard_ns <= now_ns);
-    return now_ns - watch->majority_heard_ns;
-}
-
-static void on_poll(void *arg) {
-    struct cairn_node *node = arg;
-    struct isolation_watch *watch = &node->isolation;
-    uint64_t silence_ns = measure_silence_ns(node);
+static void judge(struct cairn_node *node, uint64_t silence_ns) {
     if (silence_ns >= PROBE_AFTER_NS) (void)cairn_node_check_readiness(node);
     bool is_cut_off = silence_ns >= CUT_OFF_AFTER_NS && cairn_node_probe_fails(node);
-    if (is_cut_off && !watch->is_cut_off)
+    if (is_cut_off && !node->is_cut_off)
         log_warn(env_log(node->env), "node", "cut off from the majority: sending SQL clients away");
-    else if (!is_cut_off && watch->is_cut_off)
+    else if (!is_cut_off && node->is_cut_off)
         log_info(env_log(node->env), "node", "no longer cut off");
-    watch->is_cut_off = is_cut_off;
+    node->is_cut_off = is_cut_off;
     pg_server_set_cut_off(node->pg, is_cut_off);
-    env_timer_start(node->env, &watch->timer,
-                    env_next_period_ns(node->env, is_cut_off ? CUT_OFF_POLL_NS : POLL_NS));
 }
 
-void cairn_node_watch_isolation(struct cairn_node *node) {
-    struct isolation_watch *watch = &node->isolation;
-    watch->majority_heard_ns = env_now_ns(node->env);
-    env_timer_init(&watch->timer, on_poll, node);
-    env_timer_start(node->env, &watch->timer, env_next_period_ns(node->env, POLL_NS));
+void cairn_node_watch_isolation(void *arg) {
+    struct cairn_node *node = arg;
+    uint64_t silent_since_ns = env_now_ns(node->env);
+    uint64_t due_ns = env_next_period_ns(node->env, POLL_NS);
+    while (task_sleep_until(node->env, due_ns)) {
+        uint64_t latest_ns = majority_heard_ns(node);
+        uint64_t now_ns = env_now_ns(node->env); /* second, because the clock goes on */
+        /* If this poll is late, the loop was stalled and could not hear anybody meanwhile. */
+        silent_since_ns += now_ns - due_ns;
+        if (latest_ns > silent_since_ns) silent_since_ns = latest_ns;
+        assert(silent_since_ns <= now_ns);
+        judge(node, now_ns - silent_since_ns);
+        due_ns = env_next_period_ns(node->env, node->is_cut_off ? CUT_OFF_POLL_NS : POLL_NS);
+    }
 }

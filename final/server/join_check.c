@@ -5,13 +5,11 @@
 #include <string.h>
 
 #include "cairn_node_internal.h"
-#include "mem.h"
 
 struct join_check {
     const struct cairn_node *node;
     struct rpc_context rpc;
     struct rpc_client *clients[RAFT_MAX_VOTERS]; /* NULL once it has answered */
-    struct env_timer timer;                      /* runs until this node is in a cluster */
 };
 
 static void on_state(void *arg, struct rpc_client *client, const struct rpc_identity *peer,
@@ -30,14 +28,9 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
     rpc_client_free(client);
 }
 
-static void dial_all(void *arg) {
-    struct join_check *check = arg;
+static void dial_all(struct join_check *check) {
     const struct cairn_node *node = check->node;
     const struct cairn_node_options *flags = &node->options;
-    if (node->rpc.self.cluster_id == 0) {
-        env_timer_start(node->env, &check->timer, env_deadline_ns(node->env, NS_PER_S));
-        return;
-    }
     struct rpc_client_options options = rpc_client_options_default();
     options.backoff_max_ns = 5 * NS_PER_S;
     options.on_state = on_state;
@@ -52,18 +45,16 @@ static void dial_all(void *arg) {
     }
 }
 
-struct join_check *join_check_new(const struct cairn_node *node) {
-    struct join_check *check = MEM_NEW(struct join_check);
-    check->node = node;
-    rpc_context_init(&check->rpc, node->env, node->metrics);
-    env_timer_init(&check->timer, dial_all, check);
-    dial_all(check);
-    return check;
+static void run_check(void *arg) {
+    const struct cairn_node *node = arg;
+    struct join_check check = {.node = node};
+    rpc_context_init(&check.rpc, node->env, node->metrics);
+    while (node->rpc.self.cluster_id == 0)
+        if (!task_sleep(node->env, NS_PER_S)) return;
+    dial_all(&check);
+    (void)!task_sleep_until(node->env, UINT64_MAX); /* until the node stops */
+    for (size_t i = 0; i < RAFT_MAX_VOTERS; i++)
+        rpc_client_free(check.clients[i]);
 }
 
-void join_check_free(struct join_check *check) {
-    env_timer_stop(&check->timer);
-    for (size_t i = 0; i < RAFT_MAX_VOTERS; i++)
-        if (check->clients[i] != NULL) rpc_client_free(check->clients[i]);
-    mem_free(check);
-}
+void join_check_start(struct cairn_node *node) { task_start(node->tasks, run_check, node, NULL); }

@@ -6,10 +6,7 @@
 
 #include "cairn_node.h"
 
-struct join_check;
-
-/* Starts the check. Free the check before the node stops. */
-struct join_check *join_check_new(const struct cairn_node *node);
-void join_check_free(struct join_check *check);
+/* Starts the check, as a task of the node. */
+void join_check_start(struct cairn_node *node);
 
 #endif

@@ -7,6 +7,7 @@
 #include "clock.pb-c.h"
 #include "cluster_clock_internal.h"
 #include "mem.h"
+#include "rpc_service.h"
 
 enum { UNPACK_MEMORY_BYTES = 1024 };
 #define SLOW_MARGIN_MAX_NS (10 * NS_PER_S)
@@ -199,17 +200,6 @@ const struct state_machine_ops cluster_clock_machine = {
 
 /* ---- nodes that ask ------------------------------------------------------------------------- */
 
-/* 0: malformed, or out of bounds. */
-static uint32_t unpack_count(struct slice payload) {
-    struct arena arena;
-    arena_init(&arena, UNPACK_MEMORY_BYTES);
-    const Cairn__ClockDraw *message =
-        (const Cairn__ClockDraw *)rpc_unpack(&cairn__clock_draw__descriptor, payload, &arena);
-    uint32_t count = message != NULL ? message->count : 0;
-    arena_deinit(&arena);
-    return count <= CLOCK_TICKETS_MAX ? count : 0;
-}
-
 static void count_request(struct cluster_clock *clock, uint64_t now_ns) {
     uint64_t elapsed_ns = now_ns - clock->requests.since_ns;
     clock->requests.count++;
@@ -224,36 +214,35 @@ uint64_t cluster_clock_requests_per_s(const struct cluster_clock *clock) {
     return is_recent ? clock->requests.per_s : 0;
 }
 
-static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status on_asked(void *arg, struct rpc_job *job, struct error *error) {
     struct cluster_clock *clock = arg;
     const struct cluster_clock_options *options = &clock->options;
-    uint64_t node_id = rpc_call_peer(call)->node_id;
+    const Cairn__ClockDraw *draw = job->message;
+    uint64_t node_id = rpc_call_peer(job->call)->node_id;
     struct clock_event event = clock_event_now(clock, CLOCK_EVENT_ASKED);
     event.node = node_id;
-    event.count = unpack_count(payload);
-    if (node_id == 0 || options->client(options->client_arg, node_id) == NULL) {
-        refuse_call(call, STATUS_INVALID, "only members of the cluster may request timestamps");
-        return;
-    }
-    if (event.count == 0) {
-        refuse_call(call, STATUS_INVALID, "malformed timestamp request");
-        return;
-    }
+    event.count = draw->count;
+    if (node_id == 0 || options->client(options->client_arg, node_id) == NULL)
+        return error_set(error, STATUS_INVALID,
+                         "only members of the cluster may request timestamps");
+    if (event.count == 0 || event.count > CLOCK_TICKETS_MAX)
+        return error_set(error, STATUS_INVALID, "malformed timestamp request");
     count_request(clock, event.now_ns);
     struct rpc_call *older = take_call(clock, node_id);
     if (older != NULL) refuse_call(older, STATUS_CANCELLED, "the node has asked again");
-    if (clock->caller_count == CLOCK_ASKERS_MAX) {
-        refuse_call(call, STATUS_BUSY, "too many nodes are waiting for timestamps");
-        return;
-    }
-    clock->callers[clock->caller_count++] = (struct clock_caller){.node_id = node_id, .call = call};
+    if (clock->caller_count == CLOCK_ASKERS_MAX)
+        return error_set(error, STATUS_BUSY, "too many nodes are waiting for timestamps");
+    clock->callers[clock->caller_count++] =
+        (struct clock_caller){.node_id = node_id, .call = rpc_job_take_call(job)};
     clock_handle(clock, &event);
+    return STATUS_OK;
 }
 
-static void on_who_leads(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status on_who_leads(void *arg, struct rpc_job *job, struct error *error) {
     const struct cluster_clock *clock = arg;
-    (void)payload;
-    leader_poll_reply(call, clock->core.leads ? clock->term : 0, SLICE_EMPTY);
+    (void)error;
+    leader_poll_reply(rpc_job_take_call(job), clock->core.leads ? clock->term : 0, SLICE_EMPTY);
+    return STATUS_OK;
 }
 
 /* ---- its life ------------------------------------------------------------------------------- */
@@ -295,17 +284,12 @@ void cluster_clock_detach(struct cluster_clock *clock) {
     on_leader(clock, false, 0);
 }
 
-enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *replicator,
-                                struct rpc_server *server, struct error *error) {
-    struct rpc_method draw = {
-        .id = METHOD_CLOCK_DRAW, .name = "clock draw", .on_call = on_asked, .arg = clock};
-    struct rpc_method who_leads = {.id = METHOD_CLOCK_WHO_LEADS,
-                                   .name = "clock who leads",
-                                   .on_call = on_who_leads,
-                                   .arg = clock};
-    rpc_server_register(server, &draw);
-    rpc_server_register(server, &who_leads);
-    return replicator != NULL ? cluster_clock_attach(clock, replicator, error) : STATUS_OK;
+void cluster_clock_serve(struct cluster_clock *clock, struct rpc_server *server,
+                         struct tasks *tasks) {
+    static const struct rpc_procedure table[] = {
+        {METHOD_CLOCK_DRAW, "clock draw", on_asked, .takes = &cairn__clock_draw__descriptor},
+        {METHOD_CLOCK_WHO_LEADS, "clock who leads", .run = on_who_leads}};
+    rpc_serve(server, tasks, &(struct rpc_service){table, ARRAY_LEN(table), .arg = clock});
 }
 
 void cluster_clock_free(struct cluster_clock *clock) {

@@ -32,6 +32,7 @@
 enum { METHOD_CLOCK_DRAW = 0x0901, METHOD_CLOCK_WHO_LEADS = 0x0920 };
 
 struct cluster_clock;
+struct tasks;
 
 struct cluster_clock_options {
     struct env *env;
@@ -49,9 +50,9 @@ struct cluster_clock_options {
 
 /* Draws wait until there is a leader to ask. */
 struct cluster_clock *cluster_clock_new(const struct cluster_clock_options *options);
-/* Answers other nodes from now on. Once. With a `replicator`, also cluster_clock_attach. */
-enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *replicator,
-                                struct rpc_server *server, struct error *error) MUST_CHECK;
+/* Answers other nodes until `tasks` stops. Once. */
+void cluster_clock_serve(struct cluster_clock *clock, struct rpc_server *server,
+                         struct tasks *tasks);
 /* How many requests of other nodes it has received lately. */
 uint64_t cluster_clock_requests_per_s(const struct cluster_clock *clock);
 /* A replica of the group is open on this node: takes up its bound. IO, CORRUPT. */

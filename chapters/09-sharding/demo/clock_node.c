@@ -5,6 +5,7 @@
 #include "clock.pb-c.h"
 #include "mem.h"
 #include "peers.h"
+#include "rpc_service.h"
 
 /* Many draws at the same time. */
 struct trial {
@@ -19,6 +20,7 @@ struct trial {
 struct clock_machine {
     const struct group_node_parts *parts;
     struct cluster_clock *clock;
+    struct tasks *tasks;
     struct replicator *replicator; /* NULL until the members are known */
     struct trial *trial;           /* one at a time; NULL: none */
     struct cluster_node *ranges;   /* NULL: none, or not yet */
@@ -82,22 +84,17 @@ static void begin_trial(struct clock_machine *machine, struct rpc_call *call, si
     if (trial->waiting == 0) end_trial(machine);
 }
 
-static void on_try(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status on_try(void *arg, struct rpc_job *job, struct error *error) {
     struct clock_machine *machine = arg;
-    struct arena arena;
-    arena_init(&arena, 0);
-    const Cairn__ClockTry *request =
-        (const Cairn__ClockTry *)rpc_unpack(&cairn__clock_try__descriptor, payload, &arena);
-    size_t draws = request != NULL ? request->draws : 0;
-    arena_deinit(&arena);
-    if (draws == 0 || draws > CLOCK_TRY_MAX)
-        refuse(call, STATUS_INVALID, "from 1 to 100000 timestamps at a time");
-    else if (machine->replicator == NULL)
-        refuse(call, STATUS_UNAVAILABLE, "the cluster is not formed yet");
-    else if (machine->trial != NULL)
-        refuse(call, STATUS_BUSY, "the node is serving another request for timestamps");
-    else
-        begin_trial(machine, call, draws);
+    const Cairn__ClockTry *request = job->message;
+    if (request->draws == 0 || request->draws > CLOCK_TRY_MAX)
+        return error_set(error, STATUS_INVALID, "from 1 to 100000 timestamps at a time");
+    if (machine->replicator == NULL)
+        return error_set(error, STATUS_UNAVAILABLE, "the cluster is not formed yet");
+    if (machine->trial != NULL)
+        return error_set(error, STATUS_BUSY, "the node is serving another request for timestamps");
+    begin_trial(machine, rpc_job_take_call(job), request->draws);
+    return STATUS_OK;
 }
 
 /* ---- the node's machine --------------------------------------------------------------------- */
@@ -117,12 +114,13 @@ static void *open_clock(const struct group_node_parts *parts) {
                                             .key = SLICE_LITERAL("clock"),
                                             .client = client_of,
                                             .client_arg = machine};
-    struct rpc_method try = {
-        .id = METHOD_CLOCK_TRY, .name = "clock try", .on_call = on_try, .arg = machine};
+    static const struct rpc_procedure try = {METHOD_CLOCK_TRY, "clock try", on_try,
+                                             .takes = &cairn__clock_try__descriptor};
+    machine->tasks = tasks_new(parts->env);
     machine->parts = parts;
     machine->clock = cluster_clock_new(&options);
     cluster_clock_tell_frames(machine->clock, parts->rpc);
-    rpc_server_register(parts->server, &try);
+    rpc_serve(parts->server, machine->tasks, &(struct rpc_service){&try, 1, .arg = machine});
     return machine;
 }
 
@@ -130,7 +128,8 @@ static enum status serve_clock(void *self, const struct group_node_parts *parts,
                                struct replicator *replicator, struct error *error) {
     struct clock_machine *machine = self;
     machine->replicator = replicator;
-    return cluster_clock_serve(machine->clock, replicator, parts->server, error);
+    cluster_clock_serve(machine->clock, parts->server, machine->tasks);
+    return cluster_clock_attach(machine->clock, replicator, error);
 }
 
 static enum status serve_all(void *self, const struct group_node_parts *parts,
@@ -151,6 +150,7 @@ static void close_clock(void *self) {
         refuse(machine->trial->call, STATUS_CANCELLED, "the node is stopping");
         mem_free(machine->trial);
     }
+    tasks_free(machine->tasks);
     mem_free(machine);
 }
 

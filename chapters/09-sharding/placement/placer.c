@@ -10,6 +10,8 @@
 #include "placer_rules.h"
 #include "placer_steps.h"
 #include "range_splitter.h"
+#include "ranges_internal.h"
+#include "rpc_service.h"
 
 #define LOOK_INTERVAL_NS (250 * NS_PER_MS)
 #define PLAN_LIFE_NS (5 * NS_PER_S)
@@ -453,24 +455,20 @@ static void look(void *arg) {
 
 /* ---- life ----------------------------------------------------------------------------------- */
 
-static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
+static enum status on_asked(void *arg, struct rpc_job *job, struct error *error) {
     struct placer *placer = arg;
-    struct error error;
-    (void)payload;
-    if (placer->asker) {
-        error_set(&error, STATUS_BUSY, "another cairn cluster wait is running");
-        rpc_reply_error(call, &error);
-        return;
-    }
-    placer->asker = call;
+    if (placer->asker)
+        return error_set(error, STATUS_BUSY, "another cairn cluster wait is running");
+    placer->asker = rpc_job_take_call(job);
     placer->round_is_askers = false;
     if (!is_in_charge(placer)) dismiss_asker(placer);
+    return STATUS_OK;
 }
 
 void placer_register(struct placer *placer, struct rpc_server *server) {
-    struct rpc_method method = {
-        .id = METHOD_PLACER_RESTS, .name = "placer rests", .on_call = on_asked, .arg = placer};
-    rpc_server_register(server, &method);
+    static const struct rpc_procedure row = {METHOD_PLACER_RESTS, "placer rests", .run = on_asked};
+    rpc_serve(server, placer->options.local->ranges->options.tasks,
+              &(struct rpc_service){&row, 1, .arg = placer});
 }
 
 struct placer *placer_new(const struct placer_options *options) {

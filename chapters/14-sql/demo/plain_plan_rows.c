@@ -1,6 +1,8 @@
 /* plain_plan_rows.c - decodes, copies and checks rows for plain_plan.c. */
 #include "plain_plan.h"
 
+#include <utlist.h>
+
 /* A row's value, as row_codec.c writes it. A tag is KINDS times the distance from the previous
  * column ID, plus the field's kind. The kinds that are not listed have no bytes after the tag. */
 enum { VALUE_VERSION = 1, KINDS = 8 };
@@ -64,8 +66,9 @@ struct sql_datum *plain_copy_row(const struct plain_operator *op) {
 
 enum status plain_push_row(struct plain_sql *db, struct plain_row_list **list,
                            const struct sql_datum *row, struct error *error) {
-    struct plain_row_list first = {row, *list};
-    *list = arena_dup(db->arena, &first, sizeof(first));
+    struct plain_row_list *first = ARENA_NEW(db->arena, struct plain_row_list);
+    first->row = row;
+    LL_PREPEND(*list, first);
     return arena_check(db->arena, error);
 }
 

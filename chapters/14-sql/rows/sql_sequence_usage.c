@@ -20,6 +20,7 @@ struct sql_sequence_usage {
     unsigned running;  /* calls that have not ended */
     uint64_t idle_ns;  /* when it becomes idle, unless a call is running */
     struct co *closer; /* NULL: it is not busy */
+    struct task_event wake_closer;
     UT_hash_handle hh;
 };
 
@@ -63,7 +64,9 @@ static bool close_window(const struct sql_sequence_usage *usage) {
 
 static void run_closer(void *arg) {
     struct sql_sequence_usage *usage = arg;
-    while (task_sleep(usage->server->options.env, IDLE_NS / 4)) {
+    struct env *env = usage->server->options.env;
+    while (task_event_wait(&usage->wake_closer, env, env_deadline_ns(env, IDLE_NS / 4)) !=
+           STATUS_CANCELLED) {
         if (!is_idle(usage)) continue;
         uint64_t calls = usage->calls;
         if (close_window(usage) && usage->calls == calls) break;
@@ -102,6 +105,13 @@ void sql_sequence_usage_end(struct sql_server *server, uint64_t id) {
     assert(usage != NULL && usage->running > 0);
     usage->running--;
     usage->idle_ns = env_deadline_ns(server->options.env, IDLE_NS);
+}
+
+void sql_sequence_usage_write_back(struct sql_server *server) {
+    for (struct sql_sequence_usage *usage = server->sequence_usage; usage; usage = usage->hh.next) {
+        usage->idle_ns = 0;
+        task_event_set(&usage->wake_closer);
+    }
 }
 
 bool sql_sequence_usage_any_busy(const struct sql_server *server) {

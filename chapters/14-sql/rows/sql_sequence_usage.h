@@ -18,6 +18,8 @@ struct sql_server;
 bool sql_sequence_usage_begin(struct sql_server *server, uint64_t id);
 void sql_sequence_usage_end(struct sql_server *server, uint64_t id);
 
+/* For a node whose sessions have ended: starts to write back every window without that pause. */
+void sql_sequence_usage_write_back(struct sql_server *server);
 /* Whether a window may still have to be written back. A node that stops should wait for that. */
 bool sql_sequence_usage_any_busy(const struct sql_server *server);
 /* After the last session has ended. Windows that are still open stay so. */

@@ -5,6 +5,7 @@
 
 #include "mem.h"
 #include "row_codec.h"
+#include "rpc_service.h"
 #include "sql_catalog_store.h"
 #include "sql_globals.h"
 
@@ -133,15 +134,13 @@ static bool start_reader(struct range_names *names) {
     return task_start(names->sql->options.tasks, read_catalog, names, &names->reader);
 }
 
-static void on_call(void *arg, struct rpc_call *call, struct slice payload) {
-    static const struct error busy = {STATUS_BUSY, true, "too many requests for table names",
-                                      CAUSE_NONE};
+/* All callers share one read. */
+static enum status list_names(void *arg, struct rpc_job *job, struct error *error) {
     struct range_names *names = arg;
-    (void)payload;
-    if (names->call_count < CALLS_MAX && start_reader(names))
-        names->calls[names->call_count++] = call;
-    else
-        rpc_reply_error(call, &busy);
+    if (names->call_count == CALLS_MAX || !start_reader(names))
+        return error_set(error, STATUS_BUSY, "too many requests for table names");
+    names->calls[names->call_count++] = rpc_job_take_call(job);
+    return STATUS_OK;
 }
 
 void range_names_refresh(struct range_names *names) {
@@ -160,11 +159,10 @@ static void deinit(void *names) { arena_deinit(&((struct range_names *)names)->a
 
 struct range_names *range_names_new(struct sql_server *sql, struct rpc_server *server) {
     struct range_names *names = TASKS_NEW(sql->options.tasks, struct range_names, deinit);
-    struct rpc_method method = {
-        .id = METHOD_RANGE_NAMES, .name = "range names", .on_call = on_call, .arg = names};
+    static const struct rpc_procedure row = {METHOD_RANGE_NAMES, "range names", .run = list_names};
     names->sql = sql;
     arena_init(&names->arena, 0);
-    rpc_server_register(server, &method);
+    rpc_serve(server, sql->options.tasks, &(struct rpc_service){&row, 1, .arg = names});
     return names;
 }
 

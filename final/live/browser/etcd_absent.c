@@ -11,11 +11,6 @@ void node_etcd_attach(struct cairn_node *node) { (void)node; }
 
 void node_etcd_look(const struct cairn_node *node, NodeStatus *status) { (void)node, (void)status; }
 
-void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg) {
-    (void)node;
-    done(arg);
-}
-
 void node_etcd_disconnect(struct cairn_node *node) { (void)node; }
 
 void node_etcd_close(struct cairn_node *node) { (void)node; }

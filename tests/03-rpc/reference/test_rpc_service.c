@@ -4,7 +4,7 @@
 #include "rpc_fixture.h"
 #include "rpc_service.h"
 
-enum { METHOD_QUOTE = 10, METHOD_AWAIT = 11, BYTES_MAX = 1024 };
+enum { METHOD_QUOTE = 10, METHOD_AWAIT = 11, METHOD_RELEASE = 12, BYTES_MAX = 1024 };
 
 static struct fixture fixture;
 static struct tasks *tasks;
@@ -25,6 +25,13 @@ static enum status echo_when_released(void *arg, struct rpc_job *job, struct err
     if (task_event_wait(&release, fixture.env, UINT64_MAX) != STATUS_OK)
         return error_set(error, STATUS_CANCELLED, "stopped");
     buf_append_slice(&job->reply, job->payload);
+    return STATUS_OK;
+}
+
+static enum status set_release(void *arg, struct rpc_job *job, struct error *error) {
+    (void)arg, (void)error;
+    assert_slice_equal(SLICE_LITERAL("now"), job->payload);
+    task_event_set(&release);
     return STATUS_OK;
 }
 
@@ -99,6 +106,17 @@ TEST("1", 0, a_suspended_call_keeps_its_payload_and_its_place_until_it_ends) {
     assert_slice_equal(SLICE_LITERAL("granite"), buf_slice(&first.reply));
     task_event_set(&release);
     assert_status(STATUS_OK, ask(METHOD_AWAIT, SLICE_EMPTY));
+    finish();
+}
+
+TEST("1", 0, a_one_way_service_takes_messages_and_no_calls) {
+    static const struct rpc_procedure row = {METHOD_RELEASE, "release", .run = set_release};
+    start();
+    rpc_serve(fixture.server, tasks, &(struct rpc_service){&row, 1, .is_one_way = true});
+    suspend_a_call();
+    assert_status(STATUS_UNSUPPORTED, ask(METHOD_RELEASE, SLICE_LITERAL("now")));
+    assert_true(rpc_send(client, METHOD_RELEASE, SLICE_LITERAL("now")));
+    assert_status(STATUS_OK, answer_to(&first));
     finish();
 }
 

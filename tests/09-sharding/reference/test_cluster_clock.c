@@ -95,12 +95,9 @@ static void install_snapshot(struct cluster_clock *clock, struct engine *to, str
 static hlc_timestamp draw_with_engine(struct sim *sim, struct env *env, struct engine *engine,
                                       struct engine *sender) {
     struct metrics *metrics = metrics_new();
-    struct rpc_context context;
     struct error error;
     hlc_timestamp ticket = 0;
     struct ticket_wait wait = {.done = keep_ticket, .arg = &ticket};
-    rpc_context_init(&context, env, metrics);
-    struct rpc_server *server = rpc_server_new(&context);
     struct cluster_clock_options options = {.env = env,
                                             .engine = engine,
                                             .metrics = metrics,
@@ -109,12 +106,11 @@ static hlc_timestamp draw_with_engine(struct sim *sim, struct env *env, struct e
                                             .client = nobody};
     struct cluster_clock *clock = cluster_clock_new(&options);
     struct solo_replicator *solo = solo_replicator_new(env, engine, &cluster_clock_machine, clock);
-    assert_ok(cluster_clock_serve(clock, solo_replicator_replicator(solo), server, &error), &error);
+    assert_ok(cluster_clock_attach(clock, solo_replicator_replicator(solo), &error), &error);
     if (sender) install_snapshot(clock, engine, sender);
     solo_replicator_lead(solo);
     assert_status(STATUS_WOULD_BLOCK, ticket_draw(cluster_clock_tickets(clock), &wait, &ticket));
     sim_run(sim, 100 * NS_PER_MS);
-    rpc_server_free(server);
     solo_replicator_free(solo);
     cluster_clock_free(clock);
     metrics_free(metrics);

@@ -5,7 +5,7 @@ import signal
 from cairntest.check import equal, fails, slow, test
 from cairntest.processes import Cluster, temporary_directory, until
 from cairntest.serials import Serials
-from helpers.nodes import cairn
+from helpers.nodes import cairn, leader_of_everything
 
 ROUNDS = int(os.environ.get("CLUSTER_ROUNDS", "1"))
 WINDOW_VALUES = 128
@@ -36,6 +36,25 @@ def a_clean_stop_leaves_no_gap():
             node.process.send_signal(signal.SIGTERM)
             node.await_end()
         equal(101, ask(node.start().await_serving(), "SELECT nextval('s')"))
+
+
+@test
+def a_clean_stop_of_one_of_three_nodes_leaves_no_gap():
+    """The session is in a transaction at the signal, so its sequence is still busy when it leaves."""
+    with Cluster() as cluster:
+        for name, is_leader in ("on_leader", True), ("on_follower", False):
+            leader = leader_of_everything(cluster)
+            node = next(each for each in cluster.nodes if (each is leader) == is_leader)
+            other = next(each for each in cluster.nodes if each is not node)
+            with node.connect() as sql:
+                sql.query(f"CREATE SEQUENCE {name}")
+                sql.query("BEGIN")
+                sql.query(f"DO $$ BEGIN FOR i IN 1..100 LOOP PERFORM nextval('{name}'); END LOOP; END $$")
+                node.process.send_signal(signal.SIGTERM)
+                sql.query("COMMIT")
+                node.await_end()
+            equal(101, ask(other, f"SELECT nextval('{name}')"), name)
+            node.start().await_serving()
 
 
 @test

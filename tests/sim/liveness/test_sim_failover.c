@@ -5,7 +5,6 @@
 #include "cairn_node_internal.h"
 #include "cli_key.h"
 #include "harness.h"
-#include "partial_partition.h"
 #include "ranges.h"
 #include "sim_client.h"
 
@@ -19,6 +18,7 @@ static struct sim_client client;
 static struct buf keys[ROWS];
 static struct slice borders[ROWS];
 static uint64_t leader, gateway, next_stall_ns;
+static bool ignores_links;
 
 static uint64_t follower(uint64_t which) { return (leader + which) % NODES + 1; }
 
@@ -58,6 +58,7 @@ static void start(void) {
     for (uint64_t node = 1; node <= NODES; node++) {
         cluster.options[node].borders = borders;
         cluster.options[node].border_count = ROWS;
+        cluster.options[node].ignores_links = ignores_links;
     }
     sim_cluster_form(&cluster);
     gateway = sim_cluster_add(&cluster);
@@ -168,11 +169,9 @@ TEST("1", 0, scans_do_not_wait_for_one_election_after_another) {
 
 /* The call is reported directly, because a statement would not get past the clock. */
 TEST("1", 0, requests_on_a_node_that_is_cut_off_do_not_depose_a_healthy_leader) {
+    ignores_links = true; /* or the leader would give way of its own accord */
     start();
     uint64_t term = replica_raft_status(range_of(leader, 7)->replica).term;
-    struct cairn_node *node = sim_node(cluster.sim, leader);
-    partial_partition_free(node->partial_partition); /* or it would give way of its own accord */
-    node->range_service.links = node->partial_partition = NULL;
     overload_followers();
     sim_cut(cluster.sim, leader, follower(0), true);
 

@@ -144,7 +144,7 @@ TEST("1", 0, a_leader_that_loses_large_packets_gives_way_and_is_the_one_that_is_
 TEST("1", 0, a_node_is_not_ready_from_the_first_step_of_its_shutdown) {
     start();
     watch(1, POLL_ONLY);
-    node_at(follower)->drains_grpc = true;
+    node_at(follower)->is_stopping = true;
     assert_int_equal(503, observer_read(&observer, follower, "/health", "HTTP/1.1 "));
     finish();
 }
@@ -203,7 +203,6 @@ static void ignore(void *arg) { (void)arg; }
 TEST("2", 0, a_node_that_is_stopping_is_no_spare) {
     start();
     watch(1, POLL_ONLY);
-    cairn_node_drain_grpc(node_at(follower), ignore, NULL); /* as cairnd does on SIGTERM */
     cairn_node_shutdown(node_at(follower), ignore, NULL);
     sim_run(sim, 1100 * NS_PER_MS);
     assert_int_equal(0, may_fail(leader));

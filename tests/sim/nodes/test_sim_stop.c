@@ -1,5 +1,5 @@
-/* test_sim_stop.c - a node can be stopped at any point of a split, move, merge, schema change or
- * backup.
+/* test_sim_stop.c - a node can be stopped at any point of a split, move, merge, schema change,
+ * backup or shutdown.
  *
  * A history is deterministic. So each operation first runs to its end, which counts its events, and
  * is then repeated up to some of them, where a node stops. The sanitizers find what that stop
@@ -11,13 +11,16 @@
 #include <stdlib.h>
 
 #include "backup.h"
+#include "cairnd_shutdown.h"
 #include "co.h"
 #include "harness.h"
 #include "range_merge.h"
 #include "range_move.h"
 #include "sim_client.h"
+#include "store_quiesce.h"
 
 enum { FOUNDERS = 3, USUAL_POINTS = 6, LEFT = CAIRN_TABLES_RANGE, RIGHT = LEFT + 1 };
+enum { SEQUENCE_CALLS = 20 }; /* enough to make it busy */
 #define LIMIT_NS (20 * NS_PER_S)
 
 struct scene {
@@ -31,13 +34,18 @@ struct scene {
     struct rpc_context rpc; /* of the backup's client */
     struct co_pool *pool;
     struct co *backup;
+
+    struct cairnd_shutdown shutdown;
+    struct sim_client holder; /* of a row lock, through another node */
+    bool is_committing;
 };
 
 struct operation {
     const char *name;
     uint64_t range_size_bytes;
     void (*begin)(struct scene *scene);
-    void (*poll)(struct scene *scene); /* sets the result, unless a callback does */
+    void (*poll)(struct scene *scene);  /* sets the result, unless a callback does */
+    void (*check)(struct scene *scene); /* after the restart; may be NULL */
 };
 
 /* ---- the operations ------------------------------------------------------------------------- */
@@ -108,6 +116,41 @@ static void begin_backup(struct scene *scene) {
     assert_status(STATUS_OK, co_spawn(scene->pool, take_backup, scene, &scene->backup));
 }
 
+static void on_shut_down(void *scene) { on_done(scene, STATUS_OK, NULL); }
+
+/* Gives each step something to wait for: a session that stays, a busy sequence, and a row lock. */
+static void begin_shutdown(struct scene *scene) {
+    sim_client_surely(&scene->client, "CREATE SEQUENCE s");
+    assert_int_equal(SIM_OK, sim_client_run(&scene->holder, scene->node % FOUNDERS + 1,
+                                            "BEGIN; UPDATE t SET v = 0 WHERE id = 1", LIMIT_NS));
+    for (int i = 0; i < SEQUENCE_CALLS; i++)
+        assert_int_equal(
+            SIM_OK, sim_client_run(&scene->client, scene->node, "SELECT nextval('s')", LIMIT_NS));
+    scene->shutdown = (struct cairnd_shutdown){sim_node(scene->cluster.sim, scene->node),
+                                               .done = on_shut_down, .arg = scene};
+    cairnd_shutdown_begin(&scene->shutdown, 10 * NS_PER_MS);
+}
+
+static void poll_shutdown(struct scene *scene) {
+    if (scene->is_committing || !store_is_quiescing(ranges_find(ranges_of(scene), LEFT)->store))
+        return;
+    scene->is_committing = true;
+    sim_client_start(&scene->holder, scene->holder.node, "COMMIT", LIMIT_NS);
+}
+
+/* No stop repeats a value, and a complete shutdown neither skips one nor fails the lock's
+ * holder. */
+static void check_shutdown(struct scene *scene) {
+    sim_client_surely(&scene->client, "SELECT nextval('s')");
+    buf_append_byte(&scene->client.rows, '\0');
+    long value = strtol((const char *)scene->client.rows.data, NULL, 10);
+    assert_true(value > SEQUENCE_CALLS);
+    if (scene->result != STATUS_OK) return;
+    assert_int_equal(SEQUENCE_CALLS + 1, value);
+    assert_true(scene->is_committing);
+    assert_int_equal(SIM_OK, sim_client_look(&scene->holder));
+}
+
 /* ---- stopping ------------------------------------------------------------------------------- */
 
 static bool has_ended_or_is_due(void *arg) {
@@ -127,6 +170,7 @@ static void form_cluster(struct scene *scene) {
     }
     sim_cluster_form(cluster);
     sim_client_init(&scene->client, cluster);
+    sim_client_init(&scene->holder, cluster);
     sim_client_surely(&scene->client, "CREATE TABLE t (id int PRIMARY KEY, v int, pad text)");
     sim_client_surely(&scene->client, "INSERT INTO t SELECT i, i FROM generate_series(1, 20) i");
     sim_run(cluster->sim, 3 * NS_PER_S); /* the leaders gather at one node */
@@ -139,6 +183,8 @@ static void restart_and_check(struct scene *scene) {
     sim_client_init(&scene->client, &scene->cluster);
     sim_cluster_restart(&scene->cluster, scene->node);
     assert_true(sim_run_until(scene->cluster.sim, backup_has_ended, scene, 2 * LIMIT_NS));
+    if (scene->operation->check != NULL) scene->operation->check(scene);
+    sim_client_deinit(&scene->holder);
     sim_client_surely(&scene->client, "UPDATE t SET v = id + 1");
     sim_client_surely(&scene->client, "SELECT count(*), sum(v) FROM t WHERE v > 0");
     assert_slice_equal(SLICE_LITERAL("20|230\n"), buf_slice(&scene->client.rows));
@@ -177,7 +223,7 @@ static void stop_throughout(struct operation operation) {
 }
 
 TEST("1", 0, a_node_stops_at_any_point_of_a_split) {
-    stop_throughout((struct operation){"split", 12 * 1024, begin_split, poll_split});
+    stop_throughout((struct operation){"split", 12 * 1024, begin_split, .poll = poll_split});
 }
 
 TEST("1", 0, a_node_stops_at_any_point_of_a_move) {
@@ -189,9 +235,15 @@ TEST("1", 0, a_node_stops_at_any_point_of_a_merge) {
 }
 
 TEST("1", 0, a_node_stops_at_any_point_of_a_schema_change) {
-    stop_throughout((struct operation){"index", 0, begin_schema_change, poll_schema_change});
+    stop_throughout(
+        (struct operation){"index", 0, begin_schema_change, .poll = poll_schema_change});
 }
 
 TEST("1", 0, a_node_stops_at_any_point_of_a_backup) {
     stop_throughout((struct operation){"backup", .begin = begin_backup});
+}
+
+TEST("1", 0, a_node_stops_at_any_point_of_its_shutdown) {
+    stop_throughout(
+        (struct operation){"shutdown", 0, begin_shutdown, poll_shutdown, check_shutdown});
 }

@@ -31,9 +31,9 @@ struct range_service {
     const struct cluster_clock *clock; /* for its load; may be NULL */
     /* Sentences for an operator about this node, in `arena`; returns their number. May be NULL. */
     size_t (*warnings)(void *arg, struct arena *arena, char ***out);
+    bool (*is_unready)(const void *arg); /* for the reports; may be NULL */
     void *arg;
     const struct partial_partition *links; /* for the reports; may be NULL */
-    bool not_ready;                        /* kept current by the owner, for the reports */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
 /* METHOD_RANGE_TRANSFER, for a caller on this node. */

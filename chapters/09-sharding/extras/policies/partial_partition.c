@@ -30,7 +30,6 @@ struct partial_partition {
     size_t link_count;
     uint64_t node_id; /* last found unreachable; 0: none */
     uint64_t found_ns, pause_ns, not_before_ns;
-    struct env_timer timer;
 };
 
 static bool is_connected(const struct partial_partition *watch, uint64_t node_id) {
@@ -127,7 +126,8 @@ static void give_way(struct partial_partition *watch, uint64_t node_id) {
 }
 
 void partial_partition_report(struct partial_partition *watch, uint64_t node_id) {
-    if (watch != NULL) give_way(watch, node_id);
+    if (watch != NULL && !tasks_have_stopped(watch->ranges->options.tasks))
+        give_way(watch, node_id);
 }
 
 static void check_links(void *arg) {
@@ -135,24 +135,17 @@ static void check_links(void *arg) {
     find_down_links(watch);
     uint64_t node_id = find_unreachable(watch);
     if (node_id != 0) give_way(watch, node_id);
-    env_timer_start(watch->env, &watch->timer, env_next_period_ns(watch->env, NS_PER_S));
 }
 
-struct partial_partition *partial_partition_new(struct env *env, const struct ranges *ranges,
-                                                struct peers *peers,
-                                                const struct node_directory *directory,
-                                                const struct node_roster *roster) {
-    struct partial_partition *watch = MEM_NEW(struct partial_partition);
-    *watch = (struct partial_partition){
-        .env = env, .ranges = ranges, .peers = peers, .directory = directory, .roster = roster};
-    env_timer_init(&watch->timer, check_links, watch);
-    env_timer_start(env, &watch->timer, env_next_period_ns(env, NS_PER_S));
+static void deinit(void *watch) { mem_free(((struct partial_partition *)watch)->links); }
+
+struct partial_partition *partial_partition_start(const struct ranges *ranges, struct peers *peers,
+                                                  const struct node_directory *directory,
+                                                  const struct node_roster *roster) {
+    struct tasks *tasks = ranges->options.tasks;
+    struct partial_partition *watch = TASKS_NEW(tasks, struct partial_partition, deinit);
+    *watch =
+        (struct partial_partition){ranges->options.env, ranges, peers, directory, .roster = roster};
+    task_every(tasks, NS_PER_S, check_links, watch);
     return watch;
-}
-
-void partial_partition_free(struct partial_partition *watch) {
-    if (watch == NULL) return;
-    env_timer_stop(&watch->timer);
-    mem_free(watch->links);
-    mem_free(watch);
 }

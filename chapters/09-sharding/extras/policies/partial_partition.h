@@ -26,12 +26,10 @@
 
 struct partial_partition;
 
-/* All arguments are borrowed until it is freed. */
-struct partial_partition *partial_partition_new(struct env *env, const struct ranges *ranges,
-                                                struct peers *peers,
-                                                const struct node_directory *directory,
-                                                const struct node_roster *roster);
-void partial_partition_free(struct partial_partition *watch); /* NULL is fine */
+/* The watch belongs to the ranges' task group, and borrows all arguments until that stops. */
+struct partial_partition *partial_partition_start(const struct ranges *ranges, struct peers *peers,
+                                                  const struct node_directory *directory,
+                                                  const struct node_roster *roster);
 
 /* Whether other nodes reach that node and this one does not. False if `watch` is NULL. */
 bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t node_id);

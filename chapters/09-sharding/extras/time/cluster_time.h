@@ -31,13 +31,14 @@ struct engine;
 struct node_roster;
 struct peers;
 struct rpc_server;
+struct tasks;
 
 /* Starts the readings, and makes the group's clock use the cluster's time. Call it before
  * clock_group_open. IO or CORRUPT: the stored steps cannot be read. The caller frees *out even
  * after an error. */
 enum status cluster_time_open(struct clock_group *group, struct engine *engine, struct peers *peers,
-                              struct rpc_server *server, struct cluster_time **out,
-                              struct error *error) MUST_CHECK;
+                              struct rpc_server *server, struct tasks *tasks,
+                              struct cluster_time **out, struct error *error) MUST_CHECK;
 /* Supplies the roster, which tells which nodes are gateways. Only a timer reads it. */
 void cluster_time_set_roster(struct cluster_time *time, const struct node_roster *roster);
 /* Detaches it from the clock, as cluster_clock_free asserts. Accepts NULL. */
