@@ -325,7 +325,7 @@ def check_banned():
             if ours and unpack.search(line) and path not in UNPACK_WITHOUT_BUDGET:
                 error(path, number, f"{unpack.search(line).group(1)}: message_unpack does it within a budget")
             if "rpc_server_register(" in line and re.match(r"chapters/(09|1)|final/", path):
-                error(path, number, "rpc_server_register: from chapter 09 on, a service is a table (rpc_service.h)")
+                error(path, number, "rpc_server_register: from 09-sharding on, a service is a table (rpc_service.h)")
             if ours and SEARCH_IN_MESSAGE.search(line) and path not in READ_MESSAGES_OF_RELEASES:
                 error(path, number, "a message is for people: give the error a cause (lib/status.h)")
 
