@@ -186,9 +186,12 @@ static bool header_is(const struct grpc_stream *stream, const char *name, const 
 }
 
 static bool is_grpc(const struct grpc_stream *stream) {
-    return header_is(stream, ":method", "POST") &&
-           (header_is(stream, "content-type", "application/grpc") ||
-            header_is(stream, "content-type", "application/grpc+proto"));
+    const char *value = call_metadata(&stream->call, "content-type");
+    if (value == NULL || !header_is(stream, ":method", "POST")) return false;
+    /* without a parameter such as charset */
+    struct slice type = slice_of(value, strcspn(value, "; "));
+    return slice_equal(type, SLICE_LITERAL("application/grpc")) ||
+           slice_equal(type, SLICE_LITERAL("application/grpc+proto"));
 }
 
 /* A plain HTTP/2 client would take gRPC's status 200 for a success. */
