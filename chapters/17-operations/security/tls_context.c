@@ -121,10 +121,15 @@ static enum status load_files(SSL_CTX *ssl, const struct tls_files *files, struc
     SSL_CTX_set_client_CA_list(ssl, SSL_load_client_CA_file(files->ca));
     if (!SSL_CTX_use_certificate_chain_file(ssl, files->certificate))
         return refuse_file(files->certificate, error);
-    if (!SSL_CTX_use_PrivateKey_file(ssl, files->key, SSL_FILETYPE_PEM) ||
-        !SSL_CTX_check_private_key(ssl))
+    if (!SSL_CTX_use_PrivateKey_file(ssl, files->key, SSL_FILETYPE_PEM))
         return tls_refuse_key(files->key, error);
-    return STATUS_OK;
+    /* OpenSSL keeps a certificate and a key for each type, and has compared only such a pair. */
+    if (SSL_CTX_check_private_key(ssl)) return STATUS_OK;
+    ERR_clear_error();
+    return error_set(
+        error, STATUS_INVALID,
+        "cannot load %s: the key is of another type than the certificate's, so they are not a pair",
+        files->key);
 }
 
 enum status tls_context_load(const struct tls_files *files, struct tls_context **out,

@@ -113,6 +113,7 @@ def a_removed_node_stays_removed_without_its_files():
         path.unlink()
     within(cluster.cairn("cluster", "start"), "node 2 was removed")
     within(cluster.cairn("cluster", "status"), "node 2 was removed")
+    within(cluster.cairn("cluster", "restart"), "node 2 was removed")
     equal(1, len(cluster.pids()))
     cluster.cairn("cluster", "add", "--gateways=1")
     assert f":{cluster.port + 1}" not in cluster.arguments(3), "it could join a cluster that has taken this port"
@@ -307,6 +308,8 @@ def certificates_work_below_an_intermediate_ca_and_bad_keys_are_explained():
     within(run_program(node)[1], "node.key: the key is encrypted")
     shutil.copy(ca / "root.crt", ca / "issued/node.key")
     within(run_program(node)[1], "node.key: it holds no private key")
+    equal(0, *run_program("openssl genpkey -algorithm ed25519 -out issued/node.key".split(), cwd=ca))
+    within(run_program(node)[1], "node.key: the key is of another type than the certificate's")
 
     terminal = Terminal(ROOT, os.environ)
     converse(terminal, f"{CAIRN} sql --dir={cluster.directory} --user=ada\n", "Password: ")
