@@ -17,7 +17,7 @@ struct cairnd_flags {
     struct address_list founders, join;
     char *host;         /* owns node.host */
     uint16_t host_port; /* of --host=H:P, which overrides --port; else 0 */
-    bool insecure, waits_for_address;
+    bool insecure, waits_for_address, has_empty_join;
     enum log_level log_level;
     bool logs_json;
     uint64_t hang_timeout_ns, client_wait_ns;

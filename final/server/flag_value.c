@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -64,4 +65,20 @@ bool flag_parse_host(struct slice text, char host[RPC_ADDRESS_MAX], uint16_t *po
     if (flag_host_has_port(copy)) return address_split(copy, host, port);
     (void)snprintf(host, RPC_ADDRESS_MAX, "%s", address_canonicalize(copy));
     return true;
+}
+
+const struct foreign_flag *flag_find_foreign(char *const *argv) {
+    static const struct foreign_flag flags[] = {
+        {"listen", "--port=P", "--host=HOST:PORT"},
+        {"addr", "--host=HOST:PORT", "--host=HOST:PORT"},
+        {"endpoint", "--host=HOST:PORT,...", "--host=HOST:PORT, or --join=HOST:PORT,..."},
+        {"peers", "--host=HOST:PORT,...", "--join=HOST:PORT,..., or --found=HOST:PORT,..."},
+        {"name", "--dir=DIR", "--node-id=N"}};
+    /* getopt takes -addr for four letters, so it has not passed that word yet. */
+    const char *word = argv[optopt != 0 ? optind : optind - 1];
+    size_t dashes = word != NULL ? strspn(word, "-") : 0;
+    /* A prefix is enough, as in --endpoints and --listen-addr. */
+    for (size_t i = 0; dashes > 0 && i < ARRAY_LEN(flags); i++)
+        if (strncmp(word + dashes, flags[i].name, strlen(flags[i].name)) == 0) return &flags[i];
+    return NULL;
 }

@@ -23,4 +23,11 @@ bool flag_parse_host(struct slice text, char host[RPC_ADDRESS_MAX], uint16_t *po
 /* An IPv6 address has a port only if it is in brackets. */
 bool flag_host_has_port(const char *text);
 
+/* What cairn and cairnd call a flag of similar systems. */
+struct foreign_flag {
+    const char *name, *for_cairn, *for_cairnd;
+};
+/* The flag that getopt has just refused, with one dash or two; NULL if it is no such flag. */
+const struct foreign_flag *flag_find_foreign(char *const *argv);
+
 #endif

@@ -74,7 +74,7 @@ enum status user_path_check_file(const char *dir, const char *name, const char *
 }
 
 /* A node has a segment of its Raft log from its first start on. */
-static bool holds_node(const char *dir) {
+bool user_path_holds_node(const char *dir) {
     char *path = mem_printf("%s/log", dir);
     DIR *log = opendir(path);
     mem_free(path);
@@ -103,7 +103,7 @@ enum status user_path_check_outside_node(const char *dir, struct error *error) {
         above = dirname(above);
     }
     for (above = real; strcmp(above, "/") != 0; above = dirname(above))
-        if (holds_node(above))
+        if (user_path_holds_node(above))
             return error_set(error, STATUS_EXISTS,
                              "cannot found a cluster inside a node's data directory; to start that "
                              "node, run cairnd --port=PORT --data=%s",
@@ -114,7 +114,7 @@ enum status user_path_check_outside_node(const char *dir, struct error *error) {
 enum status user_path_check_data_dir(const char *dir, bool founds, struct error *error) {
     static const char *const names[] = {"LOCK", "reserve", "spill", "engine/CURRENT", "engine/LOG"};
     TRY(check_not_plain(dir, "../chapter", error));
-    if (holds_node(dir)) return STATUS_OK;
+    if (user_path_holds_node(dir)) return STATUS_OK;
     if (founds) TRY(user_path_check_outside_node(dir, error));
     /* A node writes its process ID before any other file. */
     if (file_matches(dir, "LOCK", USER_PATH_NUMBER)) return STATUS_OK;

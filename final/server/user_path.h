@@ -18,6 +18,8 @@ enum status user_path_check_file(const char *dir, const char *name, const char *
                                  struct error *error) MUST_CHECK;
 #define USER_PATH_NUMBER "^[0-9]+\n?$"
 
+/* Whether `dir` is a node's data directory. */
+bool user_path_holds_node(const char *dir);
 /* EXISTS if `dir`, which need not exist, is a node's data directory, lies inside one, or holds the
  * course's plain database. */
 enum status user_path_check_outside_node(const char *dir, struct error *error) MUST_CHECK;

@@ -55,9 +55,36 @@ def a_mistyped_command_gets_a_suggestion():
     for line, meant in (("stauts", ["status"]), ("clutser strat", ["cluster start"]), ("node drian 2", ["node drain"]),
                         ("nodes", ["node"]), ("psql", ["sql"]), ("SQL", ["sql"]), ("help bakup", ["backup"]),
                         ("hlep", ["help"]), ("resume", ["node resume", "region resume"]), ("frobnicate", []),
-                        ("x" * 5000, []), ("range x", [])):
+                        ("x" * 5000, []), ("range x", []), ("cluster info", ["cluster status"]), ("info", ["status"])):
         code, text = run_program([CAIRN, *line.split()])
         equal((2, meant), (code, re.findall(r"did you mean cairn (.*)\?", text)), line)
+
+
+@test
+def a_flag_of_a_similar_system_gets_a_suggestion():
+    for program, line, meant in ((CAIRND, "--listen=127.0.0.1:1", "--host="), (CAIRND, "--port=1 --peers a,b", "--join="),
+                                 (CAIRND, "--name n1", "--node-id="), (CAIRND, "-addr :1", "--host="),
+                                 (CAIRND, "--endpoint=a", "--host="), (CAIRN, "sql --endpoint a", "--host="),
+                                 (CAIRN, "--endpoints=a,b kv get k", "--host="), (CAIRN, "status -addr a", "--host="),
+                                 (CAIRN, "cluster start --listen=a", "--port="), (CAIRN, "feed --name=f --frob", None),
+                                 (CAIRND, "--frob", None), (CAIRND, "-x", None), (CAIRND, "--data", None)):
+        code, text = run_program([program, *line.split()])
+        equal((2, [meant] if meant else []), (code, re.findall(r"did you mean (--[a-z-]+=)", text)), line)
+
+
+@test
+def cairnd_without_its_flags_prints_commands_that_start_a_cluster():
+    directory, port = temporary_directory(), free_ports(2)
+    for flags in [], [f"--port={port}"], ["--join="], [f"--port={port}", "--data=new", "--join", ""]:
+        code, text = run_program([os.path.abspath(CAIRND), *flags], cwd=directory)
+        lines = re.findall(r"(?m)^  cairnd (.*)", text)
+        equal((2, 2, []), (code, len(lines), os.listdir(directory)), text)
+    ports = {"9001": str(port), "9002": str(port + 1)}
+    nodes = [spawn([os.path.abspath(CAIRND), *re.sub("900[12]", lambda found: ports[found[0]], line).split(), "--log-level=error"],
+                   cwd=directory) for line in lines]
+    until("both nodes are up", lambda: "2 of 2 nodes up" in run_program([CAIRN, "status", f"--port={port}", "--nodes=2"])[1])
+    for node in nodes:
+        node.kill()
 
 
 @test

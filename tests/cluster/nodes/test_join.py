@@ -17,13 +17,16 @@ def an_empty_directory_must_be_told_whether_to_found_or_to_join():
     cluster = Cluster(nodes=1)
     node = cluster[1]
     command = [CAIRND, f"--port={node.port}", f"--data={node.data}", *cluster.flags]
-    for more, words in (([], "belongs to no cluster yet"), (["--found", "--join=127.0.0.1:1"], "not both")):
+    for more, status, words in ((["--join="], 2, "--join is empty"), ([], 1, "belongs to no cluster yet"),
+                                (["--join="], 1, "belongs to no cluster yet"), (["--found", "--join=127.0.0.1:1"], 1, "not both")):
         code, text = run_program(command + more)
-        equal(1, code, text)
+        equal(status, code, text)
         within(text, words, "--found", "--join")
-    node.command = lambda: [*command, "--join="]
+    node.command = lambda: [*command, "--found"]
     make_table(node.start().await_serving())
     node.kill()
+    node.command = lambda: [*command, "--join="]
+    node.start().await_serving().kill()
     node.command = lambda: command
     equal("2", value(node.start().await_serving(), "SELECT count(*) FROM t"))
     equal([1], list(cluster.status()))
