@@ -310,7 +310,11 @@ class Cluster:
         return [dict(zip(rows[0], row)) for row in rows[1:]]
 
     def ranges(self):
-        """What `cairn range list` says, in the order of keys: [{column: cell}]."""
+        """The ranges that hold keys, in their order: [{column: cell}]."""
+        return [row for row in self.range_list() if row["range"] != "clock"]
+
+    def range_list(self):
+        """What `cairn range list` says: [{column: cell}]."""
         code, text = self.cairn("range", "list")
         rows = [[cell.strip() for cell in line.split("|")] for line in text.splitlines() if "|" in line]
         return [dict(zip(rows[0], row)) for row in rows[1:]] if code == 0 and rows else []

@@ -147,6 +147,10 @@ static enum status merge_page(struct interview *interview, const Cairn__RangeRep
         ARENA_GROW(arena, node->warnings, node->warning_count);
         node->warnings[node->warning_count++] = arena_strdup(arena, page->warnings[i]);
     }
+    if (page->state[0] != '\0') {
+        interview->node->state = arena_strdup(&interview->census->arena, page->state);
+        interview->node->sql_clients = page->sql_clients;
+    }
     if (page->clock) TRY(merge_report(interview->census, page->clock));
     for (size_t i = 0; i < page->n_reports; i++) {
         TRY(merge_report(interview->census, page->reports[i]));

@@ -57,6 +57,8 @@ struct census_node {
     size_t cut_link_count;
     const char **warnings; /* sentences for an operator */
     size_t warning_count;
+    const char *state; /* as `cairn status` shows it; NULL: not reported, nor are the clients */
+    uint64_t sql_clients;
 };
 
 struct census {

@@ -67,6 +67,8 @@ static void put_node(struct buf *out, const struct cluster_picture *picture,
     put_truth(out, "answered", node->answered);
     put_string(out, "health", node_health_name(node->health));
     if (node->storage != STORAGE_OK) put_string(out, "storage", storage_state_name(node->storage));
+    if (node->state) put_string(out, "state", node->state);
+    if (node->state) put_number(out, "clients", node->sql_clients);
     for (size_t i = 0; i < node->warning_count; i++) {
         buf_append_string(out, i == 0 ? ",\"warnings\":[" : ",");
         json_string_append(out, slice_of_string(node->warnings[i]));

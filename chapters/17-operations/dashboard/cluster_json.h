@@ -9,6 +9,7 @@
  *     answered            it has told of its ranges for this document
  *     health              what gossip thinks: "alive", "suspect", "dead"
  *     storage             what storage_state_name says, such as "disk full"; absent if it is "ok"
+ *     state, clients      as in `cairn status`; absent without an answer, or below feature level 9
  *     warnings[]          sentences about its disk, clock, links and etcd quota; absent if none
  *     standing            what the operator wants: "active", "draining", "leaving"
  *     gateway             true for a gateway node; otherwise absent

@@ -16,6 +16,8 @@ struct picture_node {
     enum storage_state storage;
     const char *const *warnings; /* node_warnings.h */
     size_t warning_count;
+    const char *state; /* node_warnings.h; NULL: not reported, nor are the clients */
+    uint64_t sql_clients;
 };
 
 struct cluster_picture {

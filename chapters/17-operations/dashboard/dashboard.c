@@ -96,6 +96,8 @@ static void on_census(void *arg, const struct census *census) {
         look->nodes[i].storage = census->nodes[i].storage;
         look->nodes[i].warnings = census->nodes[i].warnings;
         look->nodes[i].warning_count = census->nodes[i].warning_count;
+        look->nodes[i].state = census->nodes[i].state;
+        look->nodes[i].sql_clients = census->nodes[i].sql_clients;
     }
     look->picture = (struct cluster_picture){.node_id = dashboard->sources.node_id,
                                              .wall_ns = env_wall_ns(dashboard->env),

@@ -43,7 +43,9 @@ static void serve(void *arg, struct http_exchange *exchange) {
     struct buf body = BUF_INIT;
     unsigned status = admit(pages, exchange, &body);
     if (status != 200) {
-        if (status != HTTP_LATER) respond(exchange, status, "text/plain", NULL, &body);
+        /* With Refresh, a browser asks again by itself. */
+        const char *retry = status == 503 ? "Retry-After: 2\r\nRefresh: 2\r\n" : NULL;
+        if (status != HTTP_LATER) respond(exchange, status, "text/plain", retry, &body);
     } else if (page == NULL) {
         buf_append_string(&body, "there is no such page; there are:\n");
         for (size_t i = 0; i < pages->count; i++)

@@ -21,6 +21,15 @@ static void add(struct warnings *warnings, char *sentence) {
     warnings->items[warnings->count++] = sentence;
 }
 
+const char *node_state_name(const NodeStatus *status) {
+    if (status->stopping) return "stopping";
+    if (status->cut_off && status->storage == STORAGE_OK) return "cut off";
+    if (status->drain == NODE_STATUS__DRAIN__DRAINING) return "draining";
+    if (status->drain == NODE_STATUS__DRAIN__DRAINED) return "drained";
+    return status->storage == STORAGE_OK ? "up"
+                                         : storage_state_name((enum storage_state)status->storage);
+}
+
 bool node_disk_hangs(const NodeStatus *status) { return status->sync_age_ms >= HANGING_SYNC_MS; }
 
 static void check_readiness(const NodeStatus *status, struct warnings *out) {

@@ -7,6 +7,8 @@
 #include "arena.h"
 #include "node_status.pb-c.h"
 
+/* "up", "stopping", "cut off", "draining", "drained", or the name of a storage state. */
+const char *node_state_name(const NodeStatus *status);
 /* Whether a log sync has taken so long that the node stores nothing, rather than storing slowly. */
 bool node_disk_hangs(const NodeStatus *status);
 /* Sets `*out` to sentences in `arena`, in lower case and without a full stop, and returns their

@@ -97,7 +97,10 @@ static unsigned check_page(void *arg, const struct stream *stream, struct slice 
     case STATUS_INVALID:
         return refuse_page(body, 401, "authentication failed");
     default:
-        return refuse_page(body, 503, "cannot authenticate now; try again later");
+        return refuse_page(
+            body, 503,
+            "cannot authenticate now; try again later. A node that cannot reach a majority "
+            "can check no password. The certificate of pg_monitor still opens this page");
     }
 }
 

@@ -11,9 +11,11 @@
 #include "cli_json.h"
 #include "cli_key.h"
 #include "cli_progress.h"
+#include "cli_range_name.h"
 #include "cli_survey.h"
 #include "cli_table.h"
 #include "cli_text.h"
+#include "codec.h"
 #include "mem.h"
 #include "range_merge.h"
 #include "range_names.h"
@@ -93,7 +95,7 @@ static enum status check_target(const struct question *question, const struct cl
                      id);
 }
 
-/* Replies are appended: protobuf reads them as one message with the lists of all. */
+/* Appends the reply. For ALL_NODES, each node's reply is preceded by its length. */
 static enum status ask_nodes(struct cli_connection *connection, const struct question *question,
                              struct buf *reply, struct error *best) {
     struct cli_request request = {.method = question->method,
@@ -117,6 +119,7 @@ static enum status ask_nodes(struct cli_connection *connection, const struct que
         cli_call_begin(connection, &node, &request, &ask);
         error.status = await_while_healthy(connection, &ask, &node, &error);
         if (asked++ == 0 || weight_of(error.status) > weight_of(best->status)) *best = error;
+        if (question->audience == ALL_NODES) put_u32le(reply, (uint32_t)ask.reply.len);
         buf_append_slice(reply, buf_slice(&ask.reply));
         cli_asks_deinit(&ask, 1);
         bool is_final = weight_of(error.status) > weight_of(STATUS_NOT_LEADER);
@@ -145,8 +148,8 @@ static enum status ask_to_transfer(struct cli_connection *connection,
                                    struct error *error) {
     struct question to_heir = *transfer;
     to_heir.audience = THE_HEIR;
-    bool is_forced = ((const Cairn__RangeTransfer *)transfer->message)->force;
-    uint64_t limit_ns = TAKE_OVER_NS + (is_forced ? STORE_QUIESCE_LIMIT_NS : 0);
+    const Cairn__RangeTransfer *message = (const Cairn__RangeTransfer *)transfer->message;
+    uint64_t limit_ns = TAKE_OVER_NS + (message->force ? STORE_QUIESCE_LIMIT_NS : 0);
     for (int round = 0; round < TRANSFER_ROUNDS; round++) {
         TRY(ask_leader(connection, transfer, reply, error));
         uint64_t give_up_ns = env_now_ns(connection->env) + limit_ns;
@@ -156,9 +159,9 @@ static enum status ask_to_transfer(struct cli_connection *connection,
         }
     }
     return error_set(error, STATUS_BUSY,
-                     "node %" PRIu64 " has not taken over range %" PRIu64
-                     ": it may be slow, or its disk full; see cairn status",
-                     heir_of(transfer), ((const Cairn__RangeTransfer *)transfer->message)->range);
+                     "node %" PRIu64
+                     " has not taken over %s: it may be slow, or its disk full; see cairn status",
+                     heir_of(transfer), cli_range_title(message->range).text);
 }
 
 /* A node says why it refuses. What to type next is for the command line to say. */
@@ -190,8 +193,9 @@ static int ask(struct cli_connection *connection, const struct question *questio
 
 /* ---- list ----------------------------------------------------------------------------------- */
 
-static void add_key(struct cli_table *table, ProtobufCBinaryData key) {
+static void add_key(struct cli_table *table, ProtobufCBinaryData key, bool is_clock) {
     struct buf text = BUF_INIT;
+    if (is_clock) buf_append_byte(&text, '-'); /* it has no keys; a blank is no bound */
     if (key.len > 0) cli_key_print(rpc_slice(key), &text);
     cli_table_add(table, buf_slice(&text));
     buf_deinit(&text);
@@ -213,9 +217,10 @@ static void add_nodes(struct cli_table *table, const Cairn__RangeDescriptor *ran
 
 static void add_report(struct cli_table *table, const Cairn__RangeReport *report, uint64_t leader,
                        const Cairn__NamedSpans *names) {
-    cli_table_printf(table, "%" PRIu64, report->range->id);
-    add_key(table, report->range->start);
-    add_key(table, report->range->end);
+    bool is_clock = report->range->id == CAIRN_CLOCK_GROUP;
+    cli_table_printf(table, "%s", cli_range_name(report->range->id).text);
+    add_key(table, report->range->start, is_clock);
+    add_key(table, report->range->end, is_clock);
     if (leader != 0)
         cli_table_printf(table, "%" PRIu64, leader);
     else
@@ -228,9 +233,13 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
         cli_table_printf(table, "%.1f MiB", (double)report->size_bytes / (1024.0 * 1024.0));
     cli_table_printf(table, "%" PRIu64 "/s", report->commands_per_s);
     struct buf contents = BUF_INIT;
-    range_names_print(names, rpc_slice(report->range->start), rpc_slice(report->range->end),
-                      &contents);
+    if (is_clock)
+        buf_append_string(&contents, "(timestamp oracle)");
+    else
+        range_names_print(names, rpc_slice(report->range->start), rpc_slice(report->range->end),
+                          &contents);
     cli_table_add(table, contents.len > 0 ? buf_slice(&contents) : SLICE_LITERAL("-"));
+    cli_table_printf(table, "%" PRIu64, report->range->id);
     buf_deinit(&contents);
 }
 
@@ -256,11 +265,11 @@ static json_t *report_json(const Cairn__RangeReport *report, uint64_t leader,
 static int by_start(const void *a, const void *b) {
     const Cairn__RangeReport *first = *(Cairn__RangeReport *const *)a;
     const Cairn__RangeReport *second = *(Cairn__RangeReport *const *)b;
-    if (!first->range || !second->range) return !first->range - !second->range;
     int order = slice_compare(rpc_slice(first->range->start), rpc_slice(second->range->start));
     if (order != 0) return order;
     if (first->range->epoch != second->range->epoch)
         return first->range->epoch > second->range->epoch ? -1 : 1;
+    if (first->term != second->term) return first->term > second->term ? -1 : 1;
     return second->leads - first->leads;
 }
 
@@ -276,7 +285,7 @@ static bool is_outdated_by(const Cairn__RangeDescriptor *range,
 static uint64_t leader_of(Cairn__RangeReport *const *reports, size_t count) {
     const Cairn__RangeDescriptor *range = reports[0]->range;
     size_t told = 1;
-    while (told < count && reports[told]->range && reports[told]->range->id == range->id)
+    while (told < count && reports[told]->range->id == range->id)
         told++;
     return told > range->n_replicas / 2 ? reports[0]->leader : 0;
 }
@@ -288,53 +297,85 @@ static const Cairn__NamedSpans *ask_for_names(struct cli_connection *connection,
     struct question question = {METHOD_RANGE_NAMES, FIRST_THAT_CAN, NULL, CLI_ANSWER_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
     const void *names = NULL;
-    if (sorted->n_reports > 0 && sorted->reports[0]->range &&
-        leader_of(sorted->reports, sorted->n_reports) != 0 &&
+    if (sorted->n_reports > 0 && leader_of(sorted->reports, sorted->n_reports) != 0 &&
         ask(connection, &question, &reply) == 0)
         names = rpc_unpack(&cairn__named_spans__descriptor, buf_slice(&reply), arena);
     buf_deinit(&reply);
     return names;
 }
 
-static void print_reports(struct cli_connection *connection, const Cairn__RangeReports *reports,
+/* What all nodes have reported. Each list is sorted by_start. */
+struct listing {
+    Cairn__RangeReports ranges, clock;
+};
+
+static void collect(Cairn__RangeReports *list, Cairn__RangeReport *report, struct arena *arena) {
+    if (report == NULL || report->range == NULL) return;
+    Cairn__RangeDescriptor *range = report->range;
+    /* Sorted, so that ranges on the same nodes look the same. */
+    if (range->n_replicas > 1)
+        qsort(range->replicas, range->n_replicas, sizeof(range->replicas[0]), by_node);
+    ARENA_GROW(arena, list->reports, list->n_reports);
+    list->reports[list->n_reports++] = report;
+}
+
+static void sort_reports(Cairn__RangeReports *list) {
+    if (list->n_reports > 1)
+        qsort(list->reports, list->n_reports, sizeof(list->reports[0]), by_start);
+}
+
+static struct listing read_replies(struct slice replies, struct arena *arena) {
+    struct listing all = {0};
+    for (struct reader in = reader_of(replies); in.len > 0;) {
+        struct slice reply = get_raw(&in, get_u32le(&in));
+        const Cairn__RangeReports *page =
+            (Cairn__RangeReports *)rpc_unpack(&cairn__range_reports__descriptor, reply, arena);
+        if (page == NULL) continue;
+        collect(&all.clock, page->clock, arena);
+        for (size_t i = 0; i < page->n_reports; i++)
+            collect(&all.ranges, page->reports[i], arena);
+    }
+    sort_reports(&all.ranges);
+    sort_reports(&all.clock);
+    return all;
+}
+
+static void print_listing(struct cli_connection *connection, struct listing all,
                           struct arena *arena, bool json) {
-    static const char *const header[] = {"range", "from", "to",   "leader",  "replicas",
-                                         "nodes", "size", "load", "contents"};
+    static const char *const header[] = {"range", "from", "to",   "leader",   "replicas",
+                                         "nodes", "size", "load", "contents", "id"};
+    enum { LEADER_COLUMN = 3, CONTENTS_COLUMN = 8 };
     struct cli_table table;
     cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (size_t i = 0; i < ARRAY_LEN(header); i++)
-        table.right_aligned[i] = i == 0 || (i >= 3 && i + 1 < ARRAY_LEN(header));
-    qsort(reports->reports, reports->n_reports, sizeof(reports->reports[0]), by_start);
-    const Cairn__NamedSpans *names = ask_for_names(connection, reports, arena);
+        table.right_aligned[i] = i == 0 || (i >= LEADER_COLUMN && i != CONTENTS_COLUMN);
+    if (all.clock.n_reports > 0)
+        add_report(&table, all.clock.reports[0], leader_of(all.clock.reports, all.clock.n_reports),
+                   NULL);
+    const Cairn__NamedSpans *names = ask_for_names(connection, &all.ranges, arena);
     const Cairn__RangeDescriptor *shown = NULL;
     json_t *rows = json_array();
-    for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
-        Cairn__RangeDescriptor *range = reports->reports[i]->range;
-        if (shown && is_outdated_by(range, shown)) continue;
-        /* Sorted, so that ranges on the same nodes look the same. */
-        if (range->n_replicas > 1)
-            qsort(range->replicas, range->n_replicas, sizeof(range->replicas[0]), by_node);
-        uint64_t leader = leader_of(reports->reports + i, reports->n_reports - i);
-        add_report(&table, reports->reports[i], leader, names);
-        json_array_append_new(rows, report_json(reports->reports[i], leader, names));
-        shown = range;
+    for (size_t i = 0; i < all.ranges.n_reports; i++) {
+        const Cairn__RangeReport *report = all.ranges.reports[i];
+        if (shown && is_outdated_by(report->range, shown)) continue;
+        uint64_t leader = leader_of(all.ranges.reports + i, all.ranges.n_reports - i);
+        add_report(&table, report, leader, names);
+        json_array_append_new(rows, report_json(report, leader, names));
+        shown = report->range;
     }
     cli_json_print_either(json, json_pack("{so}", "ranges", rows), &table);
 }
 
 int cli_range_list(struct cli_connection *connection, bool json) {
-    struct buf reply = BUF_INIT;
+    struct buf replies = BUF_INIT;
     struct arena arena;
     arena_init(&arena, 0);
     struct question question = {METHOD_RANGE_LIST, ALL_NODES, NULL, CLI_ANSWER_TIMEOUT_NS};
-    int exit_status = ask(connection, &question, &reply);
-    const Cairn__RangeReports *reports =
-        exit_status == 0 ? (Cairn__RangeReports *)rpc_unpack(&cairn__range_reports__descriptor,
-                                                             buf_slice(&reply), &arena)
-                         : NULL;
-    if (reports != NULL) print_reports(connection, reports, &arena, json);
+    int exit_status = ask(connection, &question, &replies);
+    if (exit_status == 0)
+        print_listing(connection, read_replies(buf_slice(&replies), &arena), &arena, json);
     arena_deinit(&arena);
-    buf_deinit(&reply);
+    buf_deinit(&replies);
     return exit_status;
 }
 
@@ -396,11 +437,14 @@ int cli_range_split(struct cli_connection *connection, const struct cli_range_op
 
 int cli_range_merge(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long left, right;
-    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &left) ||
-        !cli_parse_number(options->arguments[1], ULONG_MAX, &right)) {
-        fputs("cairn: range merge takes two numbers: a range and the one that follows it\n",
-              stderr);
+    if (!cli_range_parse(options->arguments[0], &left) ||
+        !cli_range_parse(options->arguments[1], &right)) {
+        fputs("cairn: range merge takes two ranges: one and the one that follows it\n", stderr);
         return 2;
+    }
+    if (left == CAIRN_CLOCK_GROUP || right == CAIRN_CLOCK_GROUP) {
+        fputs("cairn: the clock holds no keys, and cannot be merged\n", stderr);
+        return 1;
     }
     if (right == CAIRN_TABLES_RANGE) { /* the first range is placed by rules of its own */
         fprintf(stderr,
@@ -426,9 +470,10 @@ int cli_range_merge(struct cli_connection *connection, const struct cli_range_op
 
 int cli_range_transfer(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long range, node;
-    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
+    if (!cli_range_parse(options->arguments[0], &range) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &node)) {
-        fputs("cairn: range transfer takes two numbers: a range and a node\n", stderr);
+        fputs("cairn: range transfer takes a range (its ID, system or clock) and a node's ID\n",
+              stderr);
         return 2;
     }
     Cairn__RangeTransfer message = CAIRN__RANGE_TRANSFER__INIT;
@@ -439,7 +484,7 @@ int cli_range_transfer(struct cli_connection *connection, const struct cli_range
                                 CLI_ANSWER_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
     int exit_status = ask(connection, &question, &reply);
-    if (exit_status == 0) printf("node %lu leads range %lu\n", node, range);
+    if (exit_status == 0) printf("node %lu leads %s\n", node, cli_range_title(range).text);
     buf_deinit(&reply);
     return exit_status;
 }
@@ -448,10 +493,11 @@ int cli_range_transfer(struct cli_connection *connection, const struct cli_range
 
 int cli_range_move(struct cli_connection *connection, const struct cli_range_options *options) {
     unsigned long range, from, to;
-    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
+    if (!cli_range_parse(options->arguments[0], &range) ||
         !cli_parse_number(options->arguments[1], ULONG_MAX, &from) ||
         !cli_parse_number(options->arguments[2], ULONG_MAX, &to)) {
-        fputs("cairn: range move takes three numbers: a range, its old node and its new one\n",
+        fputs("cairn: range move takes a range (its ID, system or clock), its old node and its new "
+              "one\n",
               stderr);
         return 2;
     }
@@ -464,7 +510,8 @@ int cli_range_move(struct cli_connection *connection, const struct cli_range_opt
     struct buf reply = BUF_INIT;
     int exit_status = ask(connection, &question, &reply);
     if (exit_status == 0)
-        printf("range %lu has a replica on node %lu, and none on node %lu\n", range, to, from);
+        printf("%s has a replica on node %lu, and none on node %lu\n", cli_range_title(range).text,
+               to, from);
     buf_deinit(&reply);
     return exit_status;
 }

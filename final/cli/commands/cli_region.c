@@ -22,7 +22,7 @@ struct region {
     uint64_t nodes[NODES_AT_ONCE_MAX]; /* those that are not removed */
     size_t count, up, active;
     size_t usable_outside; /* nodes of other regions that are up and active */
-    uint64_t replicas, leaders, needed_by;
+    uint64_t replicas, leaders, needed_by, clock_replicas;
     bool leads_clock;
 };
 
@@ -39,6 +39,7 @@ static struct region summarize_region(const Cairn__NodeSummaries *all, const cha
         if (node->alive) region.up++;
         region.active += node->standing == NODE_ACTIVE;
         region.replicas += node->replicas;
+        region.clock_replicas += (bool)node->holds_clock;
         region.leaders += node->leaders;
         region.needed_by = node->needing_region;
         if (node->leads_clock) region.leads_clock = true;
@@ -76,9 +77,9 @@ static void add_region(struct cli_table *table, const char *name, const struct r
     cli_table_printf(table, "%s%s", name[0] != '\0' ? name : "(none)", is_home ? " (home)" : "");
     cli_table_printf(table, "%s", region_state(region));
     cli_table_printf(table, "%zu of %zu", region->up, region->count);
-    cli_table_printf(table, "%" PRIu64, region->replicas);
-    cli_table_printf(table, "%" PRIu64 "%s", region->leaders,
-                     region->leads_clock ? " and the timestamp oracle" : "");
+    cli_table_printf(table, "%" PRIu64, region->replicas + region->clock_replicas);
+    cli_table_printf(table, "%" PRIu64 "%s", region->leaders + region->leads_clock,
+                     region->leads_clock ? ", including the clock" : "");
     cli_table_printf(table, "%s", region_need(region, replicas_are_down));
 }
 

@@ -6,7 +6,9 @@
 #include <stdio.h>
 
 #include "cairn_node.h"
+#include "cli_range_name.h"
 #include "cli_table.h"
+#include "cli_text.h"
 #include "mem.h"
 #include "node_warnings.h"
 
@@ -55,7 +57,7 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
     const GroupStatus *best = furthest_ahead(all);
     struct cli_group group = {
         .id = best->group, .commit = best->commit_index, .voters = best->n_voters};
-    bool is_range = group.id != CAIRN_CLOCK_GROUP;
+    bool is_clock = group.id == CAIRN_CLOCK_GROUP;
     size_t leader = all->count;
     for (size_t i = 0; i < all->count; i++)
         if (all->said[i] && all->said[i]->term > group.term) group.term = all->said[i]->term;
@@ -72,14 +74,16 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
         group.voters_storing += storage != STORAGE_FULL;
         group.voters_syncing += !node_disk_hangs(all->nodes[i]);
         group.voters_leading += storage != STORAGE_LOW && storage != STORAGE_FULL;
-        shares[i].replicas += is_range;
+        shares[i].replicas++;
+        shares[i].holds_clock |= is_clock;
         if (lag > group.lag) group.lag = lag;
         if (lag > shares[i].lag) shares[i].lag = lag;
     }
     /* A leader that sleeps does not notice that its majority is gone. */
     if (leader == all->count || group.voters_up <= group.voters / 2) return group;
     group.leader = all->nodes[leader]->node_id;
-    shares[leader].leads += is_range;
+    shares[leader].leads++;
+    shares[leader].leads_clock |= is_clock;
     return group;
 }
 
@@ -101,29 +105,20 @@ struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count
 
 void cli_groups_print_verdict(const struct cli_groups *groups, struct buf *out) {
     const struct cli_group *clock = NULL;
-    size_t ranges = 0, leaderless = 0, short_handed = 0;
+    size_t leaderless = 0, short_handed = 0;
     for (size_t i = 0; i < groups->count; i++) {
         const struct cli_group *group = &groups->items[i];
-        if (group->id == CAIRN_CLOCK_GROUP) {
-            clock = group;
-            continue;
-        }
-        ranges++;
+        if (group->id == CAIRN_CLOCK_GROUP) clock = group;
         leaderless += group->leader == 0;
         short_handed += group->voters_up < group->voters;
     }
-    buf_printf(out, "%zu range%s: %zu without a leader, %zu with too few replicas up%s\n", ranges,
-               ranges == 1 ? "" : "s", leaderless, short_handed,
+    buf_printf(out, "%zu range%s: %zu without a leader, %zu with too few replicas up%s\n",
+               groups->count, cli_plural(groups->count), leaderless, short_handed,
                clock && clock->leader != 0 ? "" : "; the timestamp oracle has no leader");
 }
 
 static void add_row(struct cli_table *table, const struct cli_group *group) {
-    if (group->id == CAIRN_CLOCK_GROUP)
-        cli_table_printf(table, "clock");
-    else if (group->id == CAIRN_SYSTEM_RANGE)
-        cli_table_printf(table, "system");
-    else
-        cli_table_printf(table, "%" PRIu64, group->id);
+    cli_table_printf(table, "%s", cli_range_name(group->id).text);
     if (group->leader != 0)
         cli_table_printf(table, "%" PRIu64, group->leader);
     else
@@ -132,10 +127,12 @@ static void add_row(struct cli_table *table, const struct cli_group *group) {
     cli_table_printf(table, "%" PRIu64, group->term);
     cli_table_printf(table, "%" PRIu64, group->commit);
     cli_table_printf(table, "%" PRIu64, group->lag);
+    cli_table_printf(table, "%" PRIu64, group->id);
 }
 
 void cli_groups_print_table(const struct cli_groups *groups) {
-    static const char *const header[] = {"range", "leader", "replicas up", "term", "commit", "lag"};
+    static const char *const header[] = {"range",  "leader", "replicas up", "term",
+                                         "commit", "lag",    "id"};
     struct cli_table table;
     cli_table_init_named(&table, header, ARRAY_LEN(header));
     for (size_t i = 0; i < ARRAY_LEN(header); i++)

@@ -24,8 +24,9 @@ struct cli_group {
 
 /* What one node has of them. */
 struct cli_share {
-    size_t replicas, leads; /* of ranges: the clock does not count */
-    uint64_t lag;           /* the largest, in the groups where it votes */
+    size_t replicas, leads; /* including the clock's group */
+    bool holds_clock, leads_clock;
+    uint64_t lag; /* the largest, in the groups where it votes */
 };
 
 struct cli_groups {
@@ -37,7 +38,7 @@ struct cli_groups {
 /* nodes[i] is NULL if that node has not answered. The result lies in the arena. */
 struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count,
                                     struct arena *arena);
-/* Appends one line: how many ranges there are, and how many of them are in trouble. */
+/* Appends one line: how many rows the table has, and how many of them are in trouble. */
 void cli_groups_print_verdict(const struct cli_groups *groups, struct buf *out);
 /* A row for each group. */
 void cli_groups_print_table(const struct cli_groups *groups);

@@ -107,7 +107,7 @@ def await_failover(cluster, victim):
     def is_written_off():
         text = cluster.cairn("status")[1]
         nodes, _, groups = text.partition("\n\n")
-        leaders = set(re.findall(r"(?m)^ *(?:\d+|clock) +\| +(\S+) ", groups))
+        leaders = set(re.findall(r"(?m)^ *(?:\d+|system|clock) +\| +(\S+) ", groups))
         return ("no other may fail" in text and leaders and not leaders & {"-", str(victim.number)} and
                 re.search(rf":{victim.port} +\| (down|damaged|disk stalled|lagging) ", nodes))
     until("cairn status does not count on the node", is_written_off, 60, every_s=0.5)

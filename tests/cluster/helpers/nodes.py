@@ -1,10 +1,12 @@
 """Asks running nodes for their pages, metrics and leaders."""
 import http.client
+import json
 import os
 import re
+import subprocess
 
 from cairntest.check import equal, say
-from cairntest.processes import SLOW, until
+from cairntest.processes import CAIRN, SLOW, until
 
 
 def page(node, path):
@@ -48,12 +50,16 @@ def cairn(cluster, *words, status=0):
 
 
 def nodes_of(cluster):
-    """What `cairn node list` says: {node: {column: cell}}, and its last line."""
-    code, text = cluster.cairn("node", "list")
-    rows = [[cell.strip() for cell in line.split("|")] for line in text.splitlines() if "|" in line]
-    if code != 0:
-        return {}, ""
-    return {int(row[0]): dict(zip(rows[0], row)) for row in rows[1:]}, text.splitlines()[-1]
+    """What `cairn node list --json` says: {node: {field: value}}; and the number of ranges if all are available, or 0.
+
+    These counts leave out the clock."""
+    done = subprocess.run([CAIRN, "node", "list", "--json", f"--port={cluster.port}", f"--nodes={len(cluster.nodes)}"],
+                          capture_output=True, timeout=60 * SLOW)
+    if done.returncode != 0:
+        return {}, 0
+    answer = json.loads(done.stdout)
+    has_trouble = answer["ranges_with_silent_replica"] or answer["ranges_without_leader"] or answer["may_be_outdated"]
+    return {row["node"]: row for row in answer["nodes"]}, 0 if has_trouble else answer["range_count"]
 
 
 def leader_of_everything(cluster):

@@ -1,14 +1,20 @@
 """The dashboard in Chromium without a window, on real nodes. Only with CLUSTER_BROWSER=1: it takes chromium and chromium-driver."""
+import contextlib
 import json
+import os
 import signal
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import made_up
 from cairntest.browser import ENTER, Browser
 from cairntest.check import equal, say, soak, within
-from cairntest.processes import Cluster
+from cairntest.processes import Cluster, until
+from cairntest.secure import secure_cluster
 from helpers.dashboard import HOSTILE_KEY, lock_wait, partitionable_cluster
+from helpers.partition import ProxiedCluster
 
-END, LEFT, ESCAPE = "\ue010", "\ue012", "\ue00c"
+END, LEFT, UP, ESCAPE, BACKSPACE, SELECT_ALL = "\ue010", "\ue012", "\ue013", "\ue00c", "\ue003", "\ue009a\ue000"
 UNKNOWN = "The state of the cluster is unknown."
 
 
@@ -45,6 +51,10 @@ def line_end(node):
     return f"{line}.x + {line}.width"
 
 
+def totals(browser):
+    return dict(zip(each(browser, "#totals dt"), each(browser, "#totals dd")))
+
+
 def assert_fits(browser, width):
     equal(width, browser.script("return Math.max(innerWidth, document.documentElement.scrollWidth)"), "the page's width")
 
@@ -59,14 +69,16 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
             equal(0, *cluster.cairn("range", "split", f"/101/1/{row}"))
             await_text(browser, "#events", f"at /101/1/{row}")
         equal(["first key", "/1", "/101/1/20", "/101/1/100", "/101/1/900"], each(browser, ".keys bdi:first-child")[1:])
-        equal([row["range"] for row in cluster.ranges()], each(browser, "#tiles .tile", "one.dataset.id")[1:])
+        equal([row["id"] for row in cluster.range_list()], each(browser, "#tiles .tile", "one.dataset.id"))
+        equal(["Range 2 (clock)", "Range 1 (system)", "Range 16"], each(browser, "#tiles strong")[:3])
+        equal("6", totals(browser)["ranges"])
 
         dying = next(cluster[int(row["leader"])] for row in cluster.ranges() if row["leader"] not in ("-", str(watcher.number)))
         browser.script("window.earlier = new Set(document.querySelectorAll('#events li'))")
         dying.kill()
         browser.wait("[...document.querySelectorAll('[data-kind=election]')].some((one) => !earlier.has(one))", "an election")
         await_text(browser, "#verdict", "The database is still serving.")
-        await_text(browser, "#remarks", f"Node {dying.number} is not answering. 5 ranges and the timestamp oracle are")
+        await_text(browser, "#remarks", f"Node {dying.number} is not answering. 6 ranges are")
         equal(["2 of 3"] * 6, each(browser, "#tiles .tile .state"))
         equal([f"Node {dying.number}"], each(browser, ".node.down h3"))
         within(each(browser, "[data-mark=silence] title")[-1], f"Node {dying.number} stopped answering")
@@ -96,11 +108,12 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
 
 
 @soak("CLUSTER_BROWSER")
-def a_paused_page_knows_no_state_and_keeps_its_alarm():
+def a_paused_page_keeps_its_headline_and_its_alarm():
     with Cluster(nodes=1) as cluster, Browser() as browser:
         watch(browser, cluster[1])
+        await_text(browser, "#verdict", "The cluster is healthy.")
         browser.click("#pause")
-        equal([UNKNOWN], each(browser, "#verdict"))
+        within(" ".join(each(browser, "#link, #verdict")), "Paused at ", "The cluster is healthy.")
         browser.click("#pause")
         await_text(browser, "#verdict", "The cluster is healthy.")
         cluster[1].kill()
@@ -139,9 +152,195 @@ def a_node_that_is_cut_off_claims_no_outage():
         cluster[2].await_serving()
         within(each(browser, "#remedy")[0], "may still be serving", "Do not stop or restart a node that is running.")
         equal([f"http://127.0.0.1:{cluster[k].port}/" for k in (2, 3)], each(browser, "#others a", "one.href"))
-        equal(["unreachable"] * 2, each(browser, ".node.down .health"))
+        await_text(browser, ".node .health", "cut off")
+        equal(["cut off", "unreachable", "unreachable"], each(browser, ".node.down .health"))
         isolate()
         await_text(browser, "#verdict", "The cluster is healthy.")
+
+
+@soak("CLUSTER_BROWSER")
+def a_node_that_a_real_partition_cuts_off_says_so_while_the_others_serve():
+    with ProxiedCluster() as cluster, Browser() as browser:
+        lonely = cluster.clock_leader()
+        other = cluster[lonely.number % 3 + 1]
+        watch(browser, lonely)
+        await_text(browser, "#verdict", "The cluster is healthy.")
+        cluster.isolate(lonely)
+        await_text(browser, "#verdict", f"Node {lonely.number} cannot reach nodes")
+        await_text(browser, f".node[data-id='{lonely.number}'] .health", "cut off")
+        equal(["cut off" if node is lonely else "unreachable" for node in cluster.nodes], each(browser, ".node.down .health"))
+        equal("cut off", cluster.status()[lonely.number]["state"])
+        equal("1 of 3", totals(browser)["nodes answer"])
+        within(each(browser, "#remedy")[0], "may still be serving", "Do not stop or restart a node that is running.")
+        equal(["no leader"] * 3, each(browser, "#tiles .state"))
+        equal([True] * 3, each(browser, "#tiles .top", "one.scrollWidth <= one.clientWidth"), "badges fit their tiles")
+
+        def write():
+            with other.connect() as client:
+                return client.query("CREATE TABLE IF NOT EXISTS written_meanwhile (n int)")
+        until("the majority writes", write)
+        browser.click(f"#others a[href*='{other.address}']")
+        await_text(browser, "#link", f"Live from node {other.number}")
+        await_text(browser, "#verdict", "The database is still serving.")
+        await_text(browser, "#remarks", f"Node {lonely.number} is not answering.")
+
+        watch(browser, lonely)
+        cluster.isolate(None)
+        await_text(browser, "#verdict", "The cluster is healthy.")
+        await_text(browser, "#tiles", "written_meanwhile")
+        equal([], each(browser, ".node.down, #others a"))
+
+
+@soak("CLUSTER_BROWSER")
+def a_drain_shows_its_remaining_clients_and_its_end():
+    with Cluster() as cluster, Browser() as browser, ThreadPoolExecutor() as pool:
+        watch(browser, cluster[2])
+        with cluster[1].connect() as client:
+            client.query("BEGIN")
+            drain = pool.submit(cluster.cairn, "node", "drain", 1, "--client-wait=1h", deadline_s=300)
+            await_text(browser, "#verdict", "Node 1 is draining, with 1 client left.")
+            equal(["draining", "1 client left"], each(browser, ".node[data-id='1'] .badge"))
+        equal(0, *drain.result())
+        await_text(browser, "#verdict", "Node 1 is drained.")
+        equal([cluster.status()[1]["state"]], each(browser, ".node[data-id='1'] .badge"))
+
+
+@soak("CLUSTER_BROWSER")
+def the_events_say_that_they_began_with_a_restart():
+    with Cluster(nodes=1) as cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        equal(0, *cluster.cairn("range", "split", "/500"))
+        await_text(browser, "#events", "at /500")
+        cluster[1].kill()
+        await_text(browser, "#silence", "is not answering")
+        cluster[1].start()
+        await_text(browser, "#link", "Live from node 1")
+        text = each(browser, ".of-events .panel", "one.innerText")[0]
+        within(text, "Node 1 started or restarted", " ago, and this list began")
+        assert "/500" not in text, text
+
+
+@soak("CLUSTER_BROWSER")
+def a_password_that_cannot_be_checked_gets_a_hint_and_is_tried_again():
+    with secure_cluster(nodes=2) as cluster, Browser() as browser:
+        cluster.sql("CREATE ROLE ada LOGIN PASSWORD 'secret' IN ROLE pg_monitor")
+        browser.call("/goog/cdp/execute", {"cmd": "Security.setIgnoreCertificateErrors", "params": {"ignore": True}})
+        pid = int(Path(cluster.cluster.directory, "n2.pid").read_text())
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            until("passwords cannot be checked", lambda: cluster.curl("/", "-uada:secret").endswith("503"))
+            browser.call("/url", {"url": f"https://ada:secret@127.0.0.1:{cluster.port}/"})
+            await_text(browser, "body", "The certificate of pg_monitor still opens this page")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        browser.wait("document.querySelector('#verdict')", "the page, without a reload")
+
+
+@soak("CLUSTER_BROWSER")
+def totals_leave_out_gateways_and_name_unmeasured_ranges():
+    with Cluster(nodes=1) as cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        document = made_up.cluster(3, 3)
+        document["nodes"].append({**made_up.node(4), "gateway": True})
+        for one in document["ranges"]:
+            one.update(size_bytes=4 << 20, size_is_guess=bool(one["from"]))
+        show(browser, document)
+        equal(["3 of 3", "1 of 1", "4.0 MiB"],
+              [totals(browser).get(name) for name in ("nodes up", "gateways up", "of data, plus 2 unmeasured ranges")])
+
+
+@soak("CLUSTER_BROWSER")
+def statements_keep_their_lines_their_spaces_and_the_order_of_their_words():
+    first, second = "\u05e9\u05dc\u05d5\u05dd", "\u05e2\u05d5\u05dc\u05dd"
+
+    def render(query):
+        """Whether `first` stands to the right of `second`, and the text as it is displayed."""
+        session = {"id": 1, "node": 1, "user": "u", "database": "d", "state": "active", "query": query, "elapsed_us": 9, "blockers": []}
+        show(browser, {**made_up.cluster(3, 4), "sessions": [session]})
+        return browser.call("/execute/sync", {"args": [first, second], "script": """
+            const cell = document.querySelector("#sessions td:last-child");
+            const leftOf = (word) => {
+              const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT), range = new Range();
+              while (texts.nextNode() && !texts.currentNode.data.includes(word));
+              const at = texts.currentNode.data.indexOf(word);
+              range.setStart(texts.currentNode, at);
+              range.setEnd(texts.currentNode, at + word.length);
+              return range.getBoundingClientRect().left;
+            };
+            return [leftOf(arguments[0]) > leftOf(arguments[1]), cell.innerText];"""})
+
+    with Cluster(nodes=1) as cluster, Browser() as browser:
+        watch(browser, cluster[1])
+        for form, is_right_to_left in (("SELECT 1 -- why\n  + length('{}   {}')", True), ("SELECT '{}, it''s 2 {}'", True),
+                                       ("SELECT 1 -- {}, {}", True), ('SELECT "{}: {}"', True), ("SELECT '{}', '{}'", False),
+                                       ("SELECT {} - {}", False), ("SELECT /* it's */ {} - {}", False),
+                                       ("SELECT E'\\'', {} - {}", False), ("-- it's\nSELECT {} - {}", False)):
+            query = form.format(first, second)
+            equal([is_right_to_left, query], render(query), form)
+
+
+@soak("CLUSTER_BROWSER")
+def a_long_queue_is_not_understated_and_its_box_works_on_a_phone():
+    with Cluster(nodes=1, flags=["--max-connections=200"]) as cluster, Browser(360, 740) as browser:
+        watch(browser, cluster[1])
+        with contextlib.ExitStack() as sessions, ThreadPoolExecutor(120) as pool, cluster[1].connect() as holder:
+            holder.run("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+            holder.run("BEGIN; SELECT * FROM t FOR UPDATE")
+            for _ in range(120):
+                pool.submit(sessions.enter_context(cluster[1].connect(timeout_s=300)).run, "SELECT * FROM t FOR UPDATE")
+            await_text(browser, "#remarks", "At least 100 sessions are waiting for a lock.")
+            await_text(browser, "#sessions", "blocks at least")
+            await_text(browser, "#sessions-note", "101 sessions")
+            browser.click("#pause")
+        box = "document.querySelector('.of-sessions .queries')"
+        bottom = browser.script(f"return {box}.getBoundingClientRect().bottom")
+        assert each(browser, "#sessions tr", "one.getBoundingClientRect().bottom")[2] < bottom, "three rows are in view"
+        show(browser, {**made_up.cluster(3, 4), "sessions": [
+            {"id": k, "node": 1, "user": "u", "database": "d", "state": "active", "query": "q", "elapsed_us": 9, "blockers": []}
+            for k in range(30)], "statements": [
+            {"id": k, "query": "q", "calls": 1, "rows": 0, "retries": 0, "total_us": 9, "max_us": 9} for k in range(10)]})
+        equal([True] * 2, each(browser, ".queries", "(one.scrollTop = 200, one.scrollTop > 50 && "
+                               "one.querySelector('th').getBoundingClientRect().top >= one.getBoundingClientRect().top)"),
+              "the labels stay in view")
+
+
+@soak("CLUSTER_BROWSER")
+def the_alarm_never_covers_the_focus():
+    is_clear = "document.activeElement.getBoundingClientRect().top >= document.querySelector('.alarm').getBoundingClientRect().bottom"
+    with Cluster(nodes=1) as cluster, Browser(1280, 500) as browser:
+        watch(browser, cluster[1])
+        show(browser, made_up.cluster(3, 100))
+        browser.type("#search", "")
+        browser.script("document.activeElement.scrollIntoView()")
+        browser.script(f"view.showAlarm('gone', {json.dumps([made_up.node(2)])})")
+        browser.wait(is_clear, "the focus, when the alarm appears")
+        browser.type("#tiles .tile[tabindex='0']", END)
+        for _ in range(8):
+            browser.type(":focus", UP)
+            assert browser.script(f"return {is_clear}")
+
+
+@soak("CLUSTER_BROWSER")
+def ranges_are_found_by_name_by_key_and_by_node():
+    with Cluster(nodes=1, flags=["--placed-by-hand", "--range-size=64M"]) as cluster, Browser(360, 740) as browser:
+        keys = ["/101/1/-5", "/101/1/900", "/101/1/5000", "/101/shard2", "/102/1/'Pear/s'", "/102/1/'pear'/7"]  # ranges 17 to 22
+        equal(0, *cluster.cairn("range", "split", *keys))
+        watch(browser, cluster[1])
+        await_text(browser, "#tiles", "Range 22")
+        for text, found in (("Range 17", [17]), ("range 1", [1]), ("oracle", [2]), ("clock", [2]), ("system", [1]),
+                            ("/101/1/-9", [16]), ("/101/1/42", [17]), ("/101/1/900", [18]), ("/101/1/1000", [18]),
+                            ("/101/2/1", [19]), ("/101/shard10/1", [20]), ("/101", [16, 17, 18, 19, 20]),
+                            ("/102/1/'Apple'", [20]), ("/102/1/'apple'", [21]), ("/102/1/'pear'", [21, 22]), ("/9999", [22])):
+            browser.type("#search", SELECT_ALL + text)
+            equal(found, each(browser, "#tiles .tile", "Number(one.dataset.id)"), text)
+
+        browser.type("#search", SELECT_ALL + BACKSPACE)
+        show(browser, made_up.cluster(5, 20))
+        browser.click(".node[data-id='4'] button")
+        equal([True] * 2, each(browser, "#only-node, #tiles .tile:first-child", "one.getBoundingClientRect().bottom < innerHeight"))
+        assert len(each(browser, "#tiles .tile")) < 20
+        browser.click("#only-node")
+        equal(20, len(each(browser, "#tiles .tile")))
 
 
 @soak("CLUSTER_BROWSER")

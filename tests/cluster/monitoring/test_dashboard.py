@@ -53,7 +53,7 @@ def the_document_tells_of_a_split_and_a_death_and_is_shared_by_all_who_ask():
         equal(0, *cluster.cairn("range", "split", HOSTILE_KEY))
         cut = await_document(watcher, "the split", lambda d: events(d, "split") and is_settled(d))
         equal([HOSTILE_KEY], [event["text"] for event in events(cut, "split")])
-        equal([(row["range"], row["from"], row["to"]) for row in cluster.ranges()],
+        equal([(row["id"], row["from"], row["to"]) for row in cluster.ranges()],
               [(str(one["id"]), one["from"], one["to"]) for one in cut["ranges"] if not one.get("clock")])
 
         dying = cluster[cut["ranges"][-1]["leader"]]

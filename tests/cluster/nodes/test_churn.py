@@ -85,11 +85,11 @@ class Fleet(Cluster):
 
     def is_whole(self):
         """Every range has a leader and three replicas (the first five, on five nodes), all on nodes that are up."""
-        nodes, verdict = nodes_of(self)
-        if not verdict.endswith(" ranges") or not {node.number for node in self.nodes} <= set(nodes):
+        nodes, ranges = nodes_of(self)
+        if not ranges or not {node.number for node in self.nodes} <= set(nodes):
             return False
-        held = sum(int(nodes[node.number]["replicas"]) for node in self.nodes)
-        return (held == 3 * int(verdict.split()[0]) + (2 if len(self.nodes) >= 5 else 0) and
+        held = sum(nodes[node.number]["replicas"] for node in self.nodes)
+        return (held == 3 * ranges + (2 if len(self.nodes) >= 5 else 0) and
                 all(len(voters) >= 3 and voters <= {node.number for node in self.nodes}
                     for voters in voters_seen_by(self.nodes[0]).values()))
 

@@ -15,11 +15,10 @@ PATIENCE_S = (120 + ROWS / 2000) * SLOW
 
 def are_spread(cluster, numbers):
     """Every range has a leader and three replicas (the first five, on five nodes), all on these nodes, which share them evenly."""
-    nodes, verdict = nodes_of(cluster)
-    if not verdict.endswith(" ranges") or not set(numbers) <= set(nodes):
+    nodes, ranges = nodes_of(cluster)
+    if not ranges or not set(numbers) <= set(nodes):
         return False
-    ranges = int(verdict.split()[0])
-    held, led = ([int(nodes[number][column]) for number in numbers] for column in ("replicas", "leads"))
+    held, led = ([nodes[number][column] for number in numbers] for column in ("replicas", "leads"))
     return (sum(held) == 3 * ranges + (2 if len(numbers) >= 5 else 0) and
             all(abs(count * len(numbers) - sum(counts)) <= 0.2 * sum(counts) for counts in (held, led) for count in counts) and
             (held, led))
@@ -50,7 +49,7 @@ def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
         code, text = cluster.cairn("node", "drain", str(busiest))
         equal(0, code, text)
         row = nodes_of(cluster)[0][busiest]
-        equal(("up", "draining", "2", "0"), (row["health"], row["standing"], row["replicas"], row["leads"]))
+        equal(("up", "draining", 2, 0), (row["state"], row["standing"], row["replicas"], row["leads"]))
         equal((0, f"node {busiest} is active\n"), cluster.cairn("node", "resume", str(busiest)))
         cluster[3].kill()
         until("resume tells of a dead node", lambda: "does not answer" in cluster.cairn("node", "resume", "3")[1])
@@ -59,21 +58,22 @@ def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
         code, text = cluster.cairn("node", "remove", "1")
         equal(0, code, text)
         cluster[1].await_end()
-        equal({2: "2", 3: "2", 4: "2"}, {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()})
+        equal({2: 2, 3: 2, 4: 2}, {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()})
 
 
 @test
 def a_replica_is_moved_by_hand_even_if_it_leads():
     with Cluster(flags=["--placed-by-hand"]) as cluster:
         cluster.add()
-        within(cluster.cairn("range", "move", "1", "1")[1], "three numbers")
+        within(cluster.cairn("range", "move", "1", "1")[1], "its old node and its new one")
         within(cluster.cairn("range", "move", "99", "1", "4")[1], "there is no range 99")
         within(cluster.cairn("range", "move", "1", "1", "9")[1], "there is no node 9")
         leader = cluster.leader().number
         code, text = cluster.cairn("range", "move", cluster.ranges()[-1]["range"], str(leader), "4")
         equal(0, code, text)
         held = {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()}
-        equal({1: "2", 2: "2", 3: "2", leader: "1", 4: "1"}, held)
+        equal({1: 2, 2: 2, 3: 2, leader: 1, 4: 1}, held)
+        equal((0, "range 2 (clock) has a replica on node 4, and none on node 3\n"), cluster.cairn("range", "move", "clock", 3, 4))
 
 
 @test
@@ -88,12 +88,12 @@ def the_status_tells_of_all_ranges_wherever_they_are_and_whichever_node_is_asked
 
         equal(0, *cluster.cairn("range", "split", "/500"))
         equal(0, *cluster.cairn("range", "move", cluster.ranges()[-1]["range"], "1", "4"))
-        await_status("5 of 5 nodes up, 1 more may fail", "3 ranges: 0 without a leader, 0 with too few replicas up\n")
-        equal(["2", "3", "3", "1", "0"], [row["replicas"] for row in cluster.status().values()])
+        await_status("5 of 5 nodes up, 1 more may fail", "4 ranges: 0 without a leader, 0 with too few replicas up\n")
+        equal(["3", "4", "4", "1", "0"], [row["replicas"] for row in cluster.status().values()])
         cluster[4].kill()
-        await_status("4 of 5 nodes up, no other may fail", "3 ranges: 0 without a leader, 1 with too few replicas up\n")
+        await_status("4 of 5 nodes up, no other may fail", "4 ranges: 0 without a leader, 1 with too few replicas up\n")
         cluster[3].kill()
-        await_status("but only 1 of the 3 that hold group", "3 ranges: 1 without a leader, 3 with too few replicas up\n")
+        await_status("but only 1 of the 3 that hold range 17", "4 ranges: 1 without a leader, 4 with too few replicas up\n")
 
 
 @test
@@ -104,7 +104,7 @@ def a_leader_that_sleeps_through_the_loss_of_its_majority_is_not_shown_as_one():
         for node in cluster.nodes:
             if node is not leader:
                 node.kill()
-        within(cluster.cairn("status")[1], "2 ranges: 2 without a leader")
+        within(cluster.cairn("status")[1], "3 ranges: 3 without a leader")
 
 
 class Writer(threading.Thread):

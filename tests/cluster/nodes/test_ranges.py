@@ -1,5 +1,6 @@
 """Ranges, as people see them: cut by hand and by size, while clients write and nodes are killed."""
 import contextlib
+import json
 import os
 import signal
 import socket
@@ -11,6 +12,38 @@ from cairntest.processes import CAIRN, SLOW, Cluster, run_program, until
 from helpers.nodes import page
 
 FIRST_TABLE = 101
+
+
+@test
+def all_tools_show_the_same_ranges_and_their_counts_agree_with_their_rows():
+    def agree():
+        status, listed, nodes = cluster.status_table(1), cluster.range_list(), cluster.status()
+        leaders = [row["leader"] for row in status]
+        return (sorted((row["id"], row["leader"]) for row in status) == sorted((row["id"], row["leader"]) for row in listed)
+                and [(row["replicas"], row["leads"]) for row in nodes.values()] == [("3", str(leaders.count(k))) for k in "123"])
+
+    with Cluster(flags=["--leaders-apart", "--placed-by-hand"]) as cluster:
+        for name, number, heir in ("clock", 2, 3), ("system", 1, 2):
+            for spelling in name, number:
+                answer = (0, f"node {heir} leads range {number} ({name})\n")
+                until(f"a transfer of {spelling}", lambda: cluster.cairn("range", "transfer", spelling, heir) == answer)
+        until("leaders and counts agree", agree)
+        names = [("clock", "2"), ("system", "1"), ("16", "16")]
+        equal(names, [(row["range"], row["id"]) for row in cluster.range_list()])
+        equal(set(names), {(row["range"], row["id"]) for row in cluster.status_table(1)})
+        equal(["range", "leader", "replicas up", "term", "commit", "lag", "id"], list(cluster.group("clock")))
+        equal("1,2,3", cluster.range_list()[0]["nodes"])
+        within(cluster.cairn("status")[1], "\n3 ranges: ")
+        until("the node list counts alike", lambda: cluster.cairn("node", "list")[1].endswith("\n3 ranges\n"))
+        as_json = json.loads(cluster.cairn("status", "--json")[1])
+        equal(([1, 16], 2, [2, 2, 2]), ([one["range"] for one in as_json["ranges"]], as_json["oracle"]["range"],
+                                        [node["replicas"] for node in as_json["nodes"]]))
+        equal([1, 16], [one["range"] for one in json.loads(cluster.cairn("range", "list", "--json")[1])["ranges"]])
+        for words, code, answer in ((["merge", "system", 16], 1, "that boundary is fixed"), (["merge", 16, "clock"], 1, "holds no keys"),
+                                    (["transfer", "oracle", 1], 2, "system or clock")):
+            said = cluster.cairn("range", *words)
+            equal(code, *said)
+            within(said[1], answer)
 
 
 @test
@@ -121,7 +154,7 @@ def rows_count_with_their_full_size_and_the_list_shows_size_load_and_a_new_leade
         connection.query("BEGIN")
         connection.query("SELECT id FROM t WHERE id = 4000 FOR UPDATE")
         within(cluster.cairn("range", "transfer", last["range"], last["leader"])[1], "row locks", "--force")
-        within(cluster.cairn("range", "transfer", "x")[1], "two numbers")
+        within(cluster.cairn("range", "transfer", "x")[1], "takes a range")
 
 
 @test

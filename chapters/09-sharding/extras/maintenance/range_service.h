@@ -29,8 +29,8 @@ struct range_service {
     struct ranges *ranges;
     struct kv *kv;
     const struct cluster_clock *clock; /* for its load; may be NULL */
-    /* Sentences for an operator about this node, in `arena`; returns their number. May be NULL. */
-    size_t (*warnings)(void *arg, struct arena *arena, char ***out);
+    /* Adds what an operator is told about this node to the first page, in `arena`. May be NULL. */
+    void (*describe)(void *arg, Cairn__RangeReports *page, struct arena *arena);
     bool (*is_unready)(const void *arg); /* for the reports; may be NULL */
     void *arg;
     const struct partial_partition *links; /* for the reports; may be NULL */

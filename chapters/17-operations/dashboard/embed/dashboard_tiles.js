@@ -8,7 +8,7 @@ const tiles = (() => {
   const KEY_END = 7;      // characters of a key that are always shown
   const grid = byId("tiles"), dialog = byId("details");
   const drawn = new WeakMap(); // tile -> {looks, placement} when it was last drawn
-  const choice = { node: 0, text: "", unsettled: false, compact: false, opened: 0 };
+  const choice = { node: 0, text: "", key: null, unsettled: false, compact: false, opened: 0 };
   let cluster = { nodes: [], ranges: [] };
 
   // ---- a tile ----
@@ -26,12 +26,14 @@ const tiles = (() => {
     return el("bdi", el("span", characters.join("")), el("span", end.join("")));
   }
 
+  const contentsOf = (range) => range.clock ? "(timestamp oracle)" : range.contents ?? "";
+
   function card(range) {
     const state = words.state(range), lag = words.lag(range);
     const load = range.commands_per_s > 0 ? words.rate(range.commands_per_s) : "";
     return [
       el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
-      el("span.contents", setUserText(el("span"), range.contents ?? "")),
+      el("span.contents", setUserText(el("span"), contentsOf(range))),
       el("span.keys", key(words.from(range)), key(words.to(range))),
       el("span.bottom", el("span.pebbles", ...byNode(range).map((replica) => pebble(range, replica))),
          el("span.figures", el("span", words.size(range)),
@@ -69,10 +71,33 @@ const tiles = (() => {
 
   const matches = (text) => text.toLowerCase().includes(choice.text);
 
+  // The parts of a key such as /101/shard3/'pear'/7 (cli_key.h), as values that compare in key order.
+  function parseKey(text) {
+    return [...text.matchAll(/\/(?:(shard)?(-?\d+)|'((?:[^']|'')*)'?|[^/]+)/gy)].map(([, shard, number, string]) =>
+      number ? BigInt(number) + (shard ? 1n << 64n : 0n) : string);
+  }
+
+  // Compares the parts that both keys have. NaN: a part is unreadable, or its types differ.
+  function compareKeys(a, b) {
+    const at = a.findIndex((part, k) => k < b.length && part !== b[k]);
+    if (at < 0) return 0;
+    return typeof a[at] !== typeof b[at] ? NaN : a[at] < b[at] ? -1 : 1;
+  }
+
+  // Whether the range may hold a key that begins with `prefix`.
+  function holds(range, prefix) {
+    const to = parseKey(range.to), order = compareKeys(to, prefix);
+    const endsBefore = range.to !== "" && (order < 0 || (order === 0 && to.length <= prefix.length));
+    return !range.clock && !endsBefore && !(compareKeys(parseKey(range.from), prefix) > 0);
+  }
+
   function isChosen(range) {
     if (choice.unsettled && range.state === "settled") return false;
     if (choice.node && !range.replicas.some((replica) => replica.node === choice.node)) return false;
-    return String(range.id) === choice.text || matches(words.span(range)) || range.names?.some(matches);
+    if (choice.key) return holds(range, choice.key);
+    const id = /^(?:range *)?(\d+)$/.exec(choice.text)?.[1];
+    if (id) return range.id === Number(id) || range.names?.some(matches) || matches(words.span(range));
+    return [words.name(range), words.span(range), ...range.names ?? [contentsOf(range)]].some(matches);
   }
 
   // A tile has room for few names, so it shows those that were searched for.
@@ -108,6 +133,8 @@ const tiles = (() => {
     document.body.classList.toggle("compact-tiles", compact);
     byId("compact").disabled = count > CARDS_MAX;
     byId("compact").setAttribute("aria-pressed", compact);
+    byId("only-node").hidden = !choice.node;
+    setText(byId("only-node"), `Only node ${choice.node}`);
     byId("only-unsettled").setAttribute("aria-pressed", choice.unsettled);
     for (const node of byId("nodes").children)
       node.querySelector("button").setAttribute("aria-pressed", node.dataset.id === String(choice.node));
@@ -170,12 +197,25 @@ const tiles = (() => {
     dialog.showModal();
   });
   dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close());
-  byId("search").addEventListener("input", ({ target }) => choose({ text: target.value.trim().toLowerCase() }));
+  byId("search").addEventListener("input", ({ target }) => {
+    const text = target.value.trim();
+    choose({ text: text.toLowerCase(), key: /^\/\d/.test(text) ? parseKey(text) : null });
+  });
+  byId("only-node").addEventListener("click", () => {
+    choose({ node: 0 });
+    byId("only-unsettled").focus();
+  });
   byId("compact").addEventListener("click", () => choose({ compact: !choice.compact }));
   byId("only-unsettled").addEventListener("click", () => choose({ unsettled: !choice.unsettled }));
 
   return {
-    pickNode: (id) => choose({ node: choice.node === id ? 0 : id }),
+    // The tiles may be far below the node's card.
+    pickNode(id) {
+      choose({ node: choice.node === id ? 0 : id });
+      if (!choice.node) return;
+      byId("ranges-title").scrollIntoView();
+      byId("only-node").focus();
+    },
 
     show(next) {
       const isFirst = cluster.ranges.length === 0;

@@ -31,13 +31,16 @@ function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// Keeps a statement or a name in the order in which it was written. Right-to-left words are
+// What is read as one phrase: a comment's text, a string, a quoted name, or words that are not ASCII.
+const PHRASE = /((?<=--).*|(?<=\/\*)[^]*?(?=\*\/)|(?<=\b[eE])'(?:\\.|[^'\\])*'?|(?:'[^']*'?)+|"[^"]*"?|[^\0-\x7f]+(?: +[^\0-\x7f]+)*)/;
+
+// Keeps a statement or a name in the order in which it was written. Right-to-left phrases are
 // isolated, and the characters that change the direction are shown as code points.
 function setUserText(element, text) {
   text = text.replace(/[\p{Bidi_Control}\x1c-\x1e\x85\u2029]/gu, (control) =>
     `<U+${control.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}>`);
   if (element.textContent === text) return element;
-  element.replaceChildren(...text.split(/([^\0-\x7f]+)/).map((part, at) => at % 2 ? el("bdi", part) : part));
+  element.replaceChildren(...text.split(PHRASE).map((part) => /[^\0-\x7f]/.test(part) ? el("bdi", part) : part));
   return element;
 }
 
@@ -85,13 +88,18 @@ const view = (() => {
   }
 
   function showSummary(cluster) {
-    const up = cluster.nodes.filter((node) => node.answered).length;
+    const up = (nodes) => `${nodes.filter((node) => node.answered).length} of ${nodes.length}`;
+    const gateways = cluster.nodes.filter((node) => node.gateway);
+    const measured = cluster.ranges.filter((range) => !range.size_is_guess);
+    const unmeasured = cluster.ranges.length - measured.length;
     showVerdict(words.verdict(cluster));
     byId("totals").replaceChildren(...facts([
-      [isOutage ? "nodes answer" : "nodes up", `${up} of ${cluster.nodes.length}`],
+      [isOutage ? "nodes answer" : "nodes up", up(cluster.nodes.filter((node) => !node.gateway))],
+      ...(gateways.length > 0 ? [["gateways up", up(gateways)]] : []),
       ["more may fail", isOutage ? "?" : words.number(cluster.may_fail)],
-      ["ranges", words.number(cluster.ranges.filter((range) => !range.clock).length)],
-      ["of data", words.bytes(sum(cluster.ranges, (range) => range.size_bytes))],
+      ["ranges", words.number(cluster.ranges.length)],
+      [unmeasured > 0 ? `of data, plus ${words.count(unmeasured, "unmeasured range")}` : "of data",
+       measured.every(({ clock }) => clock) ? "?" : words.bytes(sum(measured, (range) => range.size_bytes))],
       ["commands", words.rate(sum(cluster.ranges, (range) => range.commands_per_s))],
     ]));
   }
@@ -107,7 +115,6 @@ const view = (() => {
         if (!node) continue;
         node.columns[words.role(range, replica)].push(column);
         if (node.id === range.leader) node.load += range.commands_per_s;
-        if (range.clock) continue; // it is not a range, and `cairn status` does not count it either
         node.replicas++;
         if (node.id === range.leader) node.leads++;
       }
@@ -144,12 +151,19 @@ const view = (() => {
     const height = Math.ceil(node.replicas / mostReplicas * Math.min(STONES, mostReplicas));
     card.querySelectorAll(".stone").forEach((stone, level) =>
       stone.classList.toggle("laid", level < height));
-    card.classList.toggle("down", !node.answered || Boolean(node.storage));
+    const isDrain = ["draining", "drained"].includes(node.state);
+    const badges = [
+      node.gateway && "gateway",
+      node.state === "draining" && `${words.count(node.clients, "client")} left`,
+      isDrain && node.storage,
+      node.standing !== "active" && !(isDrain && node.standing === "draining") && node.standing,
+    ];
+    card.classList.toggle("down", words.isImpaired(node));
+    card.classList.toggle("drain", isDrain);
     card.querySelector(".badges").replaceChildren(
       el("span.badge.health", words.health(node, isOutage),
-         node.uptime_ms !== null && ` ${words.duration(node.uptime_ms)}`),
-      ...(node.gateway ? [el("span.badge.standing", "gateway")] : []),
-      ...(node.standing === "active" ? [] : [el("span.badge.standing", node.standing)]));
+         node.uptime_ms !== null && words.health(node) === "up" && ` ${words.duration(node.uptime_ms)}`),
+      ...badges.filter(Boolean).map((text) => el("span.badge.standing", text)));
     card.querySelector(".where").replaceChildren(
       el("bdi.address", node.address),
       el("bdi.release", `release ${node.version || "unknown"}`),
@@ -182,7 +196,7 @@ const view = (() => {
     const ids = members.map(({ id }) => id), up = members.filter(({ answered }) => answered).length;
     const leads = sum(members, (node) => node.columns.leader.length);
     const badges = [
-      ranges.some(({ clock, leader }) => clock && ids.includes(leader)) && "leads the timestamp oracle",
+      ranges.some(({ clock, leader }) => clock && ids.includes(leader)) && "leads the clock",
       members.every(({ standing }) => standing !== "active") && (leads ? "evacuating" : "evacuated"),
       isNeeded(ids, ranges) && "needed for quorum",
     ];
@@ -245,10 +259,10 @@ const view = (() => {
     return event.node ? tinted(item, event.node) : item;
   }
 
-  function showEvents(events) {
+  function showEvents(cluster) {
     // A node that was restarted counts from 1 again.
-    const keyed = events.map((event) => ({ ...event, id: `${event.at_ms}-${event.id}` }));
-    byId("no-events").hidden = events.length > 0;
+    const keyed = cluster.events.map((event) => ({ ...event, id: `${event.at_ms}-${event.id}` }));
+    setText(byId("events-note"), words.eventsNote(cluster));
     reconcile(byId("events"), keyed, createEvent);
   }
 
@@ -272,7 +286,8 @@ const view = (() => {
     reconcile(byId("sessions"), sessions, () => el("tr"), (row, session) => {
       const { id, node, user, database, query, truncated, elapsed_us: us } = session;
       row.className = session.isCause ? "blocks" : session.awaits_lock ? "waits" : "";
-      fillRow(row, [us < 60e6 ? words.elapsed(us) : words.duration(us / 1000), words.session(session, session.blocked),
+      fillRow(row, [us < 60e6 ? words.elapsed(us) : words.duration(us / 1000),
+                    words.session(session, session.blocked, cluster.sessions_omitted > 0),
                     String(id), String(node), user, database, truncated ? `${query} ...` : query]);
     });
   }
@@ -303,7 +318,7 @@ const view = (() => {
     showRegions(nodes, cluster.ranges);
     showNodes(nodes);
     showMap(nodes, cluster.ranges.length, mapWidth);
-    showEvents(cluster.events);
+    showEvents(cluster);
     showSessions(cluster);
     showStatements();
     tiles.show(cluster);
@@ -316,11 +331,12 @@ const view = (() => {
   }
 
   // How fresh the picture is: "waiting", "live", "paused" or "lost". Unless it is live, what is on
-  // the page stays, but must not pass for the present.
+  // the page stays, but must not pass for the present. A pause keeps the headline, for reading.
   function showLink(link, text) {
     document.body.dataset.link = link;
     setText(byId("link"), text);
-    if (link === "live" || !shown) return;
+    if (link === "paused") document.title = "Paused · Cairn";
+    if (link === "live" || link === "paused" || !shown) return;
     showVerdict({ mood: "unknown", headline: "The state of the cluster is unknown.", remedy: "",
                   remarks: `The rest of this page is as of ${words.clock(shownAt)}.` });
   }
@@ -331,6 +347,13 @@ const view = (() => {
     reconcile(byId("others"), others.filter(({ address }) => /^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address)), createOther,
               (item, { id, answered }) => setText(item.firstChild, `Open node ${id}${answered ? "" : " (did not answer)"}`));
   }
+
+  // The alarm floats above the page, and must not cover the control that has the focus.
+  new ResizeObserver(([{ target: alarm }]) => {
+    const focused = document.querySelector("main :focus-visible"), box = focused?.getBoundingClientRect();
+    document.documentElement.style.scrollPaddingTop = `${alarm.offsetHeight + 16}px`;
+    if (box?.bottom > 0 && box.top < alarm.getBoundingClientRect().bottom) focused.scrollIntoView();
+  }).observe(document.querySelector(".alarm"));
 
   byId("by-slowest").addEventListener("click", ({ target }) => {
     target.ariaPressed = target.ariaPressed !== "true";

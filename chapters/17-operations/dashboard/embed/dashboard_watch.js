@@ -24,9 +24,7 @@
     const isJson = refusal.headers.get("Content-Type")?.includes("json"), body = await refusal.text();
     const { trouble, expelled } = isJson ? JSON.parse(body) : { trouble: body.trim() };
     if (expelled) return farewell = `This node has left the cluster: ${trouble}.`;
-    const hint = refusal.status === 401 || refusal.status === 403 ? " Reload the page to sign in."
-               : !isJson && refusal.status === 503 ? " A node that cannot reach a majority can check no password. " +
-                 "The certificate of pg_monitor still opens this page." : "";
+    const hint = refusal.status === 401 || refusal.status === 403 ? " Reload the page to sign in." : "";
     return `Cluster status is unavailable: ${trouble}.${hint}`;
   }
 
@@ -94,7 +92,7 @@
   function setPaused(isPaused) {
     paused = isPaused;
     byId("pause").setAttribute("aria-pressed", paused);
-    view.showLink(paused ? "paused" : "waiting", paused ? "Paused" : "Connecting…");
+    view.showLink(paused ? "paused" : "waiting", paused ? `Paused at ${words.clock(Date.now())}` : "Connecting…");
   }
 
   byId("pause").addEventListener("click", () => setPaused(!paused));

@@ -32,23 +32,29 @@ const words = {
 
   // Without a majority, gossip's verdict on a node is only one side's.
   health(node, isOutage) {
-    if (node.answered) return node.storage ?? "up";
+    if (node.answered) return node.state ?? node.storage ?? "up";
     if (isOutage) return "unreachable";
     return { dead: "down", suspect: "suspected" }[node.health] ?? "unreachable";
   },
 
+  isImpaired: ({ answered, storage, state }) => !answered || Boolean(storage) || ["cut off", "stopping"].includes(state),
+
+  // A drain moves leaderships, which the standing records, and clients, which the node itself reports.
+  isDraining: ({ state, standing }) => state === "draining" || (standing === "draining" && state !== "drained"),
+
   // ---- sessions ----
 
-  // `blocked` is the number of sessions that wait for this one.
-  session({ state, awaits_lock, blockers }, blocked) {
+  // `blocked` is the number of listed sessions that wait for this one.
+  session({ state, awaits_lock, blockers }, blocked, isListPartial) {
     const own = blockers.length > 0 ? `waits for pid ${blockers.join(", ")}`
               : awaits_lock ? "waits for a lock" : state === "active" ? "running" : state;
-    return blocked > 0 ? `${own}; blocks ${words.count(blocked, "session")}` : own;
+    return blocked > 0 ? `${own}; blocks ${isListPartial ? "at least " : ""}${words.count(blocked, "session")}` : own;
   },
 
   sessions({ sessions, sessions_omitted: omitted, sessions_missing_nodes: missing }) {
     if (!sessions) return "Not known yet.";
-    return [sessions.length > 0 ? "From pg_stat_activity. An idle session shows its last statement."
+    return [sessions.length > 0 ? `${words.count(sessions.length, "session")}, from pg_stat_activity. ` +
+                                  "An idle session shows its last statement."
                                 : `Nothing is running${missing > 0 ? " on the nodes that answer" : ""}.`,
             omitted > 0 && `Not shown: ${words.count(omitted, "more session")}.`,
             missing > 0 && `The sessions of ${words.count(missing, "node")} are unknown.`].filter(Boolean).join(" ");
@@ -56,7 +62,9 @@ const words = {
 
   // ---- ranges ----
 
-  name: (range) => (range.clock ? "Timestamp oracle" : `Range ${range.id}`),
+  // As in the commands (cli_range_name.h).
+  id: (id) => `${id}${{ 1: " (system)", 2: " (clock)" }[id] ?? ""}`,
+  name: (range) => `Range ${words.id(range.id)}`,
   from: (range) => (range.clock ? "issues timestamps," : range.from || "first key"),
   to: (range) => (range.clock ? "holds no keys" : range.to || "last key"),
   span: (range) => `${words.from(range)} ${range.clock ? "" : "to "}${words.to(range)}`,
@@ -135,9 +143,7 @@ const words = {
     const outage = words.outage(cluster), said = outage ? [["bad", outage.headline]] : [];
     const ranges = (mood, state, one, many) => {
       const found = cluster.ranges.filter((range) => range.state === state);
-      const others = found.filter((range) => !range.clock).length;
-      const subject = others === 0 ? "The timestamp oracle"
-                    : words.count(others, "range") + (others < found.length ? " and the timestamp oracle" : "");
+      const subject = found.length === 1 ? words.name(found[0]) : words.count(found.length, "range");
       if (found.length > 0) said.push([mood, `${subject} ${found.length === 1 ? one : many}.`]);
     };
     const nodes = (mood, applies, what) => {
@@ -151,20 +157,25 @@ const words = {
     if (!outage) ranges("bad", "leaderless", "has no leader", "have no leader");
     nodes("poor", (node) => !node.answered, "not answering");
     if (!outage) ranges("poor", "under_replicated", "is under-replicated", "are under-replicated");
+    nodes("poor", (node) => node.state === "cut off", "cut off");
     nodes("poor", (node) => node.storage === "damaged", "damaged");
     nodes("poor", (node) => node.storage === "disk full", "out of disk space");
     nodes("poor", (node) => node.storage === "low on disk", "low on disk space");
     for (const warning of new Set(cluster.nodes.flatMap((node) => node.warnings ?? [])))
       said.push(["poor", `${warning[0].toUpperCase()}${warning.slice(1)}.`]);
     ranges("busy", "moving", "is being moved", "are being moved");
-    nodes("busy", (node) => node.standing === "draining", "draining");
+    const clients = cluster.nodes.reduce((total, node) => total + (node.state === "draining" ? node.clients : 0), 0);
+    nodes("busy", words.isDraining, `draining${clients > 0 ? `, with ${words.count(clients, "client")} left` : ""}`);
+    nodes("busy", (node) => node.state === "drained", "drained");
+    nodes("busy", (node) => node.state === "stopping", "stopping");
     nodes("busy", (node) => node.standing === "leaving", "leaving");
     const isSafe = !outage && cluster.gaps === 0 &&
                    cluster.ranges.every(({ state, leader }) => leader && state !== "under_replicated");
     if (said.length === 0) said.push(["well", "The cluster is healthy."]);
     if (isSafe) said.push(["well", "Every range has a leader and all its replicas."]);
     const stuck = cluster.sessions?.filter(({ blockers, elapsed_us }) => blockers.length > 0 && elapsed_us > 1e6).length;
-    if (stuck) said.push(["busy", `${words.count(stuck, "session")} ${stuck === 1 ? "is" : "are"} waiting for a lock.`]);
+    const bound = cluster.sessions_omitted > 0 ? "At least " : "";
+    if (stuck) said.push(["busy", `${bound}${words.count(stuck, "session")} ${stuck === 1 ? "is" : "are"} waiting for a lock.`]);
     const [[mood, headline], ...rest] = said;
     return { mood, headline, remedy: outage?.remedy ?? "", remarks: rest.map(([, sentence]) => sentence).join(" ") };
   },
@@ -172,14 +183,14 @@ const words = {
   // ---- events ----
 
   // [the sign in the margin, the sentence]
-  event({ kind, range: id, clock, node, other, text }) {
-    const range = clock ? "the timestamp oracle" : `range ${id}`, Range = words.name({ id, clock });
+  event({ kind, range: id, node, other, text }) {
+    const range = `range ${words.id(id)}`, Range = words.name({ id });
     switch (kind) {
       case "election":
         return ["★", `Node ${node} now leads ${range}` +
                      (other && other !== node ? `, after node ${other}` : "")];
       case "leaderless": return ["!", `${Range} has lost its leader, node ${other}`];
-      case "split": return ["÷", `${Range} split off from range ${other} at ${text}`];
+      case "split": return ["÷", `${Range} split off from range ${words.id(other)} at ${text}`];
       case "merge": return ["∪", `${Range} absorbed range ${other}, which began at ${text}`];
       case "learner": return ["◌", `Node ${node} is getting a copy of ${range}`];
       case "move":
@@ -192,6 +203,14 @@ const words = {
       case "standing": return ["§", `Node ${node} is now ${text}`];
       default: return ["·", kind];
     }
+  },
+
+  // A node keeps its events in memory, and collects them only while somebody watches.
+  eventsNote({ node: self, nodes, events }) {
+    const uptime = nodes.find(({ id }) => id === self)?.uptime_ms;
+    return (events.length > 0 ? "" : "No events yet. Elections, splits, merges and moves will appear here. ") +
+           `Node ${self} started or restarted${uptime ? ` ${words.duration(uptime)} ago` : ""}, ` +
+           "and this list began with the first visit after that.";
   },
 
   // What an event stands for beside itself; "" if nothing.
