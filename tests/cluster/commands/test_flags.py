@@ -62,7 +62,7 @@ def a_mistyped_command_gets_a_suggestion():
 
 @test
 def a_flag_of_a_similar_system_gets_a_suggestion():
-    for program, line, meant in ((CAIRND, "--listen=127.0.0.1:1", "--host="), (CAIRND, "--port=1 --peers a,b", "--join="),
+    for program, line, meant in ((CAIRND, "--listen=:1", "--host="), (CAIRND, "--port=1 --peers a,b", "--join="),
                                  (CAIRND, "--name n1", "--node-id="), (CAIRND, "-addr :1", "--host="),
                                  (CAIRND, "--endpoint=a", "--host="), (CAIRN, "sql --endpoint a", "--host="),
                                  (CAIRN, "--endpoints=a,b kv get k", "--host="), (CAIRN, "status -addr a", "--host="),
@@ -76,13 +76,14 @@ def a_flag_of_a_similar_system_gets_a_suggestion():
 def cairnd_without_its_flags_prints_commands_that_start_a_cluster():
     directory, port = temporary_directory(), free_ports(2)
     for flags in [], [f"--port={port}"], ["--join="], [f"--port={port}", "--data=new", "--join", ""]:
-        code, text = run_program([os.path.abspath(CAIRND), *flags], cwd=directory)
+        code, text = run_program([CAIRND, *flags], cwd=directory)
         lines = re.findall(r"(?m)^  cairnd (.*)", text)
         equal((2, 2, []), (code, len(lines), os.listdir(directory)), text)
     ports = {"9001": str(port), "9002": str(port + 1)}
-    nodes = [spawn([os.path.abspath(CAIRND), *re.sub("900[12]", lambda found: ports[found[0]], line).split(), "--log-level=error"],
-                   cwd=directory) for line in lines]
-    until("both nodes are up", lambda: "2 of 2 nodes up" in run_program([CAIRN, "status", f"--port={port}", "--nodes=2"])[1])
+    lines = [re.sub("900[12]", lambda found: ports[found[0]], line) for line in lines]
+    nodes = [spawn([CAIRND, *line.split(), "--log-level=error"], cwd=directory) for line in lines]
+    status = [CAIRN, "status", f"--port={port}", "--nodes=2"]
+    until("both nodes are up", lambda: "2 of 2 nodes up" in run_program(status)[1])
     for node in nodes:
         node.kill()
 

@@ -10,15 +10,16 @@ def put(node, content_type="application/grpc", timeout="60S"):
     """The call's gRPC status, or the HTTP status if it has none."""
     request = Path(node.cluster.directory, "request")
     request.write_bytes(b"\0\0\0\0\3\x0a\1k")
-    _, text = run_program(["curl", "-qsi", "--http2-prior-knowledge", "--data-binary", f"@{request}", f"-Hgrpc-timeout:{timeout}",
-                           f"-Hcontent-type:{content_type}", f"http://127.0.0.1:{node.port}/etcdserverpb.KV/Put"])
+    _, text = run_program(["curl", "-qsi", "--http2-prior-knowledge", "--data-binary", f"@{request}",
+                           f"-Hgrpc-timeout:{timeout}", f"-Hcontent-type:{content_type}",
+                           f"http://127.0.0.1:{node.port}/etcdserverpb.KV/Put"])
     return int((re.search(r"grpc-status: (\d+)", text) or re.search(r"HTTP/2 (\d+)", text))[1])
 
 
 @test
 def a_content_type_may_have_parameters_and_an_expired_deadline_gives_code_4():
     with Cluster(nodes=2) as cluster:
-        for content_type, status in (("application/grpc;charset=utf-8", 0), ("application/grpc+proto; charset=utf-8", 0),
+        for content_type, status in (("application/grpc;charset=utf-8", 0), ("application/grpc+proto; a=b", 0),
                                      ("application/grpc+json", 415), ("application/grpcx", 415), ("text/plain", 415)):
             equal(status, put(cluster[1], content_type), content_type)
         equal([4] * 2, [put(node, timeout="1n") for node in cluster.nodes])

@@ -19,8 +19,9 @@ class ProxiedNode(Node):
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
 
     def command(self):
-        return [CAIRND, f"--node-id={self.number}", f"--port={self.port}", f"--data={self.data}", f"--advertise={self.address}",
-                f"--found={','.join(node.address for node in self.cluster.nodes)}", *self.cluster.flags]
+        return [CAIRND, f"--node-id={self.number}", f"--port={self.port}", f"--data={self.data}",
+                f"--advertise={self.address}", f"--found={','.join(node.address for node in self.cluster.nodes)}",
+                *self.cluster.flags]
 
     def has_socket(self, inode):
         for descriptor in Path(f"/proc/{self.process.pid}/fd").glob("*") if self.running else []:
