@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "address.h"
+#include "cluster_settings.h"
 #include "mem.h"
 #include "redirect.h"
 
@@ -22,19 +23,13 @@ static const char *read_count(const char *text, uint64_t *count) {
 
 bool flag_parse_duration(const char *text, uint64_t unit_ms, bool unit_is_implied, uint64_t max,
                          uint64_t *out) {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    uint64_t count;
-    const char *suffix = read_count(text, &count);
-    if (suffix == NULL) return false;
-    uint64_t ms = *suffix == '\0' && unit_is_implied ? unit_ms : 0;
-    for (size_t i = 0; i < ARRAY_LEN(units); i++)
-        if (strcmp(suffix, units[i].name) == 0) ms = units[i].ms;
-    if (ms == 0 || count > UINT64_MAX / ms) return false;
-    *out = count * ms / unit_ms;
-    return count * ms % unit_ms == 0 && *out <= max;
+    uint64_t ms;
+    const char *suffix = read_count(text, out);
+    if (suffix != NULL && *suffix == '\0' && unit_is_implied)
+        return *out <= max && *out <= UINT64_MAX / unit_ms;
+    if (!duration_parse_ms(text, &ms)) return false;
+    *out = ms / unit_ms;
+    return ms % unit_ms == 0 && *out <= max;
 }
 
 bool flag_parse_size(const char *text, size_t *out) {

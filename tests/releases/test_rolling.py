@@ -59,6 +59,7 @@ def three_nodes_roll_forward_and_back_without_losing_a_transfer():
             with node.connect() as sql:
                 equal("UPDATE 1", sql.query("UPDATE moving SET id = id + 1").tag)
                 equal("1800", sql.query("SELECT count(*) FROM many JOIN few ON few.id = many.id % 10").value)
+        cairn(cluster, 0, "check")  # under load, with nodes of both releases
 
     with cluster_of(OLD, flags=["--range-size=128K"]) as cluster:
         for script in "make.sql", "tail.sql":

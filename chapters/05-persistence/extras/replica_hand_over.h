@@ -20,9 +20,9 @@ void replica_set_before_hand_over(struct replica_set *set, void (*prepare)(void 
 void replica_set_finish_hand_over(struct replica_set *set);
 
 /* Starts to transfer the group's leadership to node `heir`. OK: the transfer has begun, but may
- * still fail. UNAVAILABLE: that node is not a voter, is not responding, or is so far behind that
- * writes would stall while it catches up. NOT_LEADER: this node does not lead the group. BUSY:
- * another transfer is in progress. */
+ * still fail. UNAVAILABLE: that node is not a voter, is quarantined, is not responding, or is so
+ * far behind that writes would stall while it catches up. NOT_LEADER: this node does not lead the
+ * group. BUSY: another transfer is in progress. */
 enum status replica_hand_over(struct replica *replica, uint64_t heir) MUST_CHECK;
 
 /* What a node's storage allows. In any state but the first, the node asks others to lead its groups
@@ -56,6 +56,10 @@ struct shutdown_transfers {
 void replica_note_handed_over(struct replica_set *set);
 /* Whether the storage is undamaged, responsive, and has room for a leader's writes. */
 bool replica_set_can_lead(const struct replica_set *set);
+/* Whether this follower takes over when that leader asks it to. */
+bool replica_accepts_transfer(const struct replica *replica, uint64_t leader);
+/* A voter that can take over, and another one for each value of `tries`. 0: there is none. */
+uint64_t replica_next_heir(const struct replica *replica, uint64_t tries);
 /* Starts to transfer this node's leaderships unless its storage state is STORAGE_OK. Call it at
  * least once a second. */
 void replica_set_give_way(struct replica_set *set);

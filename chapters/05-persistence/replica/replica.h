@@ -205,7 +205,7 @@ struct raft_status replica_raft_status(const struct replica *replica);
 size_t replica_progress(const struct replica *replica, struct raft_progress_view *out,
                         size_t capacity);
 const struct raft *replica_raft(const struct replica *replica);
-/* False before its first snapshot and while one is being installed: its data is incomplete. */
+/* False before its first snapshot, while one is being installed, and in quarantine. */
 bool replica_is_readable(const struct replica *replica);
 
 /* Local keys of the engine: the applied index of each group. Data keys must lie above. */

@@ -13,6 +13,7 @@
 #include "replica_ingest.h"
 #include "replica_lag.h"
 #include "replica_pace.h"
+#include "replica_quarantine.h"
 #include "replica_sleep.h"
 #include "replica_stall.h"
 #include "replica_urgent.h"
@@ -98,6 +99,7 @@ struct replica {
     uint64_t postponed_ns; /* since when a stall has kept its tick waiting; 0: it has not */
     uint64_t urgent_until_ns;
     struct election_backoff backoff;
+    struct quarantine quarantine;
     struct payload_cache cache;
 
     /* Which lists of the set it is in. A group that nothing happens to is in none of them. */

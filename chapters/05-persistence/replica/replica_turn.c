@@ -207,7 +207,7 @@ void replica_step_down(struct replica *replica) {
  * are, too. */
 void replica_check_leadership(struct replica *replica) {
     struct raft_status status = raft_status(replica->raft);
-    bool leading = status.role == RAFT_LEADER;
+    bool leading = status.role == RAFT_LEADER && replica_serves_or_transfers(replica);
     if (replica->leads && (!leading || status.term != replica->leads_term))
         replica_step_down(replica);
     if (!leading || replica->leads || replica->applied_term != status.term) return;

@@ -8,6 +8,8 @@
  * From then on the store *owes* the entry to the log (invariant 5). Whatever is evaluated next may
  * have seen the versions, and must not get there first. If the leadership ends before, the
  * transaction is still prepared, and the next leader takes its latches and decides it again. */
+#include "store_early.h"
+
 #include "mem.h"
 #include "store_internal.h"
 
@@ -35,7 +37,7 @@ static enum status write_versions(struct operation *operation) {
 
 bool operation_apply_early(struct operation *operation) {
     struct store *store = operation->store;
-    if (operation->batch.bytes.len > EARLY_BYTES_MAX) return false;
+    if (store->suspends_early || operation->batch.bytes.len > EARLY_BYTES_MAX) return false;
     struct held_latches *held = held_latches_keep_borders(store, operation->decided);
     if (!held || write_versions(operation) != STATUS_OK) return false;
     latches_release(&store->latches, &held->guard);
@@ -44,6 +46,15 @@ bool operation_apply_early(struct operation *operation) {
     store->owed_count++;
     counter_add(store->early_total, 1);
     return true;
+}
+
+void store_suspend_early(struct store *store, bool suspends) { store->suspends_early = suspends; }
+
+/* A transaction that was applied early keeps the borders latched until its entry is applied. */
+bool store_has_early_writes(const struct store *store) {
+    for (const struct held_latches *held = store->held; held != NULL; held = held->next)
+        if (held->is_inherited || held->borders.active) return true;
+    return false;
 }
 
 static void on_departure(struct rider *rider) {

@@ -68,8 +68,8 @@ enum {
     X(RANGES, RANGE_MEASURE, 0x924)                                                                \
     X(RANGES, NODE_SET_LEVEL, 0x940)                                                               \
     X(RANGES, NODE_SET_SETTING, 0x941)                                                             \
-    X(RANGES, RANGE_QUIESCE, 0x950)   /* a node sends it only to its own stores */                 \
-    X(MVCC_DEMO, NAIVE_EXPIRE, 0xa01) /* only in the prompt of 10-mvcc */                          \
+    X(RANGES, RANGE_SET_VERDICTS, 0x951) /* from feature level 9 */                                \
+    X(MVCC_DEMO, NAIVE_EXPIRE, 0xa01)    /* only in the prompt of 10-mvcc */                       \
     X(ETCD, ETCD_COMMAND_READ, 0x1600)                                                             \
     X(ETCD, ETCD_COMMAND_ENQUEUE, 0x1601)                                                          \
     X(ETCD, ETCD_COMMAND_BATCH, 0x1602) /* issued by the leader itself */                          \

@@ -55,6 +55,7 @@ enum status range_members_evaluate(struct evaluation *evaluation, struct error *
                                    error));
     next = raft_configuration_leave(&next);
     set_replicas(&descriptor, &next);
+    range_inherit_verdicts(&descriptor, range->seen.descriptor);
     descriptor.epoch++;
     range_become(evaluation, &descriptor, 1);
     evaluation_set_members(evaluation, wanted);

@@ -32,7 +32,7 @@ struct group_margin census_group_margin(const struct census *census,
         if (replica->learner || replica->node_id == without) continue;
         const struct census_node *node = find_node(census, replica->node_id);
         bool keeps_up = !group->led || (replica->active && !replica->snapshot && !replica->stuck);
-        if (keeps_up && is_sound(node, counted, count))
+        if (keeps_up && replica->verdict != VERDICT_OUTVOTED && is_sound(node, counted, count))
             counted[count++] = node;
         else
             weak_voter = replica->node_id;

@@ -3,7 +3,7 @@
  * `cairn status`, the dashboard, the metrics and the commands that take a node away all count here.
  * A voter counts only if the group could commit with its vote now: its node answers, is ready, has
  * healthy storage and reaches the other voters that count, and its leader finds it caught up or
- * catching up. Pure. */
+ * catching up. One whose data the majority contradicts does not count. Pure. */
 #ifndef CAIRN_FAULT_TOLERANCE_H
 #define CAIRN_FAULT_TOLERANCE_H
 

@@ -435,6 +435,11 @@ static enum status set_setting_evaluate(struct evaluation *evaluation, struct er
     TRY(read_settings(evaluation, &stored, error));
     TRY(cluster_settings_decode(stored, &settings, error));
     TRY(cluster_settings_set(&settings, change->name, change->value, error));
+    struct feature_gate gate;
+    TRY(read_level(evaluation, &gate.active_level, error));
+    if (settings.check_interval_ms != INTERVAL_DEFAULT_MS &&
+        feature_require(&gate, FEATURE_LEVEL_9, "check_interval", error) != STATUS_OK)
+        return error->status = STATUS_INVALID; /* the router would retry UNSUPPORTED */
     cluster_settings_encode(&settings, &value);
     write_batch_put(evaluation->batch, border_of_rows(evaluation->arena, SETTINGS_NAME),
                     buf_slice(&value));

@@ -132,23 +132,32 @@ static struct rpc_client *client_of(void *peers, uint64_t node_id) {
     return peers_client(peers, node_id);
 }
 
+struct range_census_options placer_census_options(const struct placer_options *options) {
+    return (struct range_census_options){.env = options->env,
+                                         .node_id = options->node_id,
+                                         .local = options->local,
+                                         .client = client_of,
+                                         .client_arg = options->peers};
+}
+
+uint64_t *placer_storage_nodes(const struct node_row *rows, size_t count, size_t *node_count) {
+    uint64_t *nodes = mem_alloc(count * sizeof(*nodes));
+    *node_count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (rows[i].standing != NODE_REMOVED && !rows[i].gateway)
+            nodes[(*node_count)++] = rows[i].node_id;
+    return nodes;
+}
+
 struct range_census *placer_take_census(const struct placer_options *options,
                                         const struct node_row *rows, size_t count,
                                         void (*done)(void *arg, const struct census *census),
                                         void *arg) {
-    struct range_census_options asking = {.env = options->env,
-                                          .node_id = options->node_id,
-                                          .local = options->local,
-                                          .client = client_of,
-                                          .client_arg = options->peers,
-                                          .done = done,
-                                          .arg = arg};
-    uint64_t *nodes = mem_alloc(count * sizeof(*nodes));
-    size_t node_count = 0;
-    for (size_t i = 0; i < count; i++)
-        if (rows[i].standing != NODE_REMOVED && !rows[i].gateway)
-            nodes[node_count++] = rows[i].node_id;
-    struct range_census *census = range_census_take(&asking, nodes, node_count);
+    struct range_census_options asking = placer_census_options(options);
+    asking.done = done;
+    asking.arg = arg;
+    uint64_t *nodes = placer_storage_nodes(rows, count, &count);
+    struct range_census *census = range_census_take(&asking, nodes, count);
     mem_free(nodes);
     return census;
 }
@@ -193,7 +202,8 @@ static struct allocator_range see_range(struct placer *placer, const struct cens
         const struct census_replica *replica = &seen->replicas[i];
         replicas[i] = (struct allocator_replica){.node_id = replica->node_id,
                                                  .learner = replica->learner,
-                                                 .ready = replica->active && !replica->snapshot};
+                                                 .ready = replica->active && !replica->snapshot &&
+                                                          replica->verdict != VERDICT_OUTVOTED};
     }
     bool is_system = seen->id == RANGE_ID_FIRST || seen->id == RANGE_ID_CLOCK;
     struct allocator_range range = {.id = seen->id,

@@ -76,5 +76,8 @@ struct range_census *placer_take_census(const struct placer_options *options,
                                         const struct node_row *rows, size_t count,
                                         void (*done)(void *arg, const struct census *census),
                                         void *arg);
+/* Its parts: how this node reaches the others, and the IDs of those to ask, for mem_free. */
+struct range_census_options placer_census_options(const struct placer_options *options);
+uint64_t *placer_storage_nodes(const struct node_row *rows, size_t count, size_t *node_count);
 
 #endif

@@ -62,8 +62,10 @@ static bool knows_better(const Cairn__RangeReport *report, const struct census_r
 
 static struct census_replica read_replica(const Cairn__RangeReport *report,
                                           const struct range_replica *member) {
-    struct census_replica replica = {
-        .node_id = member->node_id, .replica_id = member->replica_id, .learner = member->learner};
+    struct census_replica replica = {.node_id = member->node_id,
+                                     .replica_id = member->replica_id,
+                                     .learner = member->learner,
+                                     .verdict = member->verdict};
     if (!report->leads) return replica;
     replica.active = member->node_id == report->leader;
     for (size_t i = 0; i < report->n_followers; i++) {

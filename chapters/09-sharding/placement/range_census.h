@@ -25,6 +25,7 @@
 struct census_replica {
     uint64_t node_id, replica_id;
     bool learner;
+    enum replica_verdict verdict;
     /* What the leader knows of it, if the range is `led`; else zero. */
     bool active;   /* heard from lately; the leader itself always is */
     bool snapshot; /* waits for one */

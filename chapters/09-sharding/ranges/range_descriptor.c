@@ -69,6 +69,7 @@ Cairn__RangeDescriptor *range_descriptor_to_wire(const struct range_descriptor *
         wire->replicas[i]->node_id = range->replicas[i].node_id;
         wire->replicas[i]->replica_id = range->replicas[i].replica_id;
         wire->replicas[i]->learner = range->replicas[i].learner;
+        wire->replicas[i]->verdict = range->replicas[i].verdict;
     }
     return wire;
 }
@@ -89,9 +90,11 @@ enum status range_descriptor_from_wire(const Cairn__RangeDescriptor *wire,
                                      .right_id = wire->right_id,
                                      .right_epoch = wire->right_epoch};
     for (size_t i = 0; i < wire->n_replicas; i++)
-        out->replicas[i] = (struct range_replica){.node_id = wire->replicas[i]->node_id,
-                                                  .replica_id = wire->replicas[i]->replica_id,
-                                                  .learner = wire->replicas[i]->learner};
+        out->replicas[i] =
+            (struct range_replica){.node_id = wire->replicas[i]->node_id,
+                                   .replica_id = wire->replicas[i]->replica_id,
+                                   .learner = wire->replicas[i]->learner,
+                                   .verdict = (enum replica_verdict)wire->replicas[i]->verdict};
     return STATUS_OK;
 }
 

@@ -16,10 +16,18 @@
 #include "slice.h"
 #include "status.h"
 
+/* The result of comparing a replica with the others (range_verdict.h). The numbers are stored. */
+enum replica_verdict {
+    VERDICT_AGREES,
+    VERDICT_DISPUTED, /* replicas differ, and there is no majority */
+    VERDICT_OUTVOTED  /* a majority contradicts it */
+};
+
 struct range_replica {
     uint64_t node_id;
     uint64_t replica_id; /* never used again */
     bool learner;        /* it is being filled, and does not vote yet */
+    enum replica_verdict verdict;
 };
 
 /* A range's part in a merge (range_merge.h). Only one that serves is split or moved. */

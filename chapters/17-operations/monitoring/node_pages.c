@@ -233,6 +233,12 @@ void node_gauges(const NodeStatus *status, struct arena *arena, struct buf *out)
     put_gauge(out, "cairn_wal_size_bytes", "The log's segments on the disk.", status->log_bytes);
     put_gauge(out, "cairn_rpc_connections", "Connections of nodes and tools that are open.",
               status->connections);
+    put_gauge(out, "cairn_check_differing_replicas",
+              "This node's replicas that differ from the others of their range.",
+              status->n_outvoted_ranges + status->n_disputed_ranges);
+    put_gauge(out, "cairn_check_skipped_ranges",
+              "Ranges that the last two background checks have skipped.",
+              status->n_unchecked_ranges);
     if (status->knows_disk_free) put_storage(status, out);
     if (status->sql_memory_limit_bytes > 0) put_sql(status, out);
     if (status->etcd_quota_bytes > 0) put_etcd(status, out);

@@ -92,10 +92,37 @@ static void check_etcd(const NodeStatus *status, struct warnings *out) {
                               ETCD_QUOTA_WARNING_PERCENT));
 }
 
+/* "range 16", or "range 16 and 2 more" */
+static const char *name_ranges(const uint64_t *ids, size_t count, struct arena *arena) {
+    return count == 1 ? arena_printf(arena, "range %" PRIu64, ids[0])
+                      : arena_printf(arena, "range %" PRIu64 " and %zu more", ids[0], count - 1);
+}
+
+static void check_replicas(const NodeStatus *status, struct warnings *out) {
+    struct arena *arena = out->arena;
+    if (status->n_outvoted_ranges > 0)
+        add(out,
+            arena_printf(
+                arena,
+                "node %" PRIu64
+                " differs from the majority in %s, and serves no reads there: replace the node",
+                status->node_id,
+                name_ranges(status->outvoted_ranges, status->n_outvoted_ranges, arena)));
+    if (status->n_disputed_ranges > 0)
+        add(out, arena_printf(
+                     arena, "the replicas of %s differ, and there is no majority: run cairn check",
+                     name_ranges(status->disputed_ranges, status->n_disputed_ranges, arena)));
+    if (status->n_unchecked_ranges > 0)
+        add(out,
+            arena_printf(arena, "the last two background checks have skipped %s: run cairn check",
+                         name_ranges(status->unchecked_ranges, status->n_unchecked_ranges, arena)));
+}
+
 size_t node_warnings(const NodeStatus *status, struct arena *arena, char ***out) {
     struct warnings warnings = {.arena = arena};
     check_readiness(status, &warnings);
     check_disk(status, &warnings);
+    check_replicas(status, &warnings);
     check_sessions(status, &warnings);
     check_clock(status, &warnings);
     check_links(status, &warnings);

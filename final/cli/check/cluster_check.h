@@ -1,5 +1,5 @@
 /* cluster_check.h - the client side of `cairn check`: compares the replicas of every range
- * (range_checksum.h), then every index with its table (sql_check_service.h).
+ * (replica_comparison.h), then every index with its table (sql_check_service.h).
  *
  * The cluster may serve, split, merge and move ranges meanwhile. Whatever cannot be compared is
  * reported as unchecked, never passed over. Runs on a coroutine, in any environment. */

@@ -37,16 +37,13 @@ enum status check_call(struct check *check, uint64_t node_id, struct check_call 
     return status;
 }
 
-void check_sleep(struct check *check, uint64_t duration_ns) {
-    if (co_sleep(check->env, duration_ns) != STATUS_OK) assert(false);
-}
-
 bool check_may_retry(struct check *check, struct check_retry *retry) {
     if (retry->failures == 0)
         retry->deadline_ns = env_deadline_ns(check->env, check->options->retry_ns);
     if (env_now_ns(check->env) >= retry->deadline_ns) return false;
-    check_sleep(check,
-                backoff_pause_ns(&check->prng, BACKOFF_MIN_NS, BACKOFF_MAX_NS, retry->failures++));
+    uint64_t pause_ns =
+        backoff_pause_ns(&check->prng, BACKOFF_MIN_NS, BACKOFF_MAX_NS, retry->failures++);
+    if (co_sleep(check->env, pause_ns) != STATUS_OK) assert(false);
     check_report_progress(check);
     return true;
 }

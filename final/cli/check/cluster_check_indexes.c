@@ -162,9 +162,13 @@ void check_indexes(struct check *check) {
     arena_init(&walk.arena, 0);
     if (ask_gateway(&walk, &call, &error) == STATUS_OK) {
         const Cairn__CheckedIndexes *list = call.reply;
-        check->totals.indexes_left = list->n_indexes;
-        for (size_t i = 0; i < list->n_indexes; i++, check->totals.indexes_left--)
+        /* A table is listed for its enum labels, and does not count as an index. */
+        for (size_t i = 0; i < list->n_indexes; i++)
+            check->totals.indexes_left += list->indexes[i]->index_id != SQL_PRIMARY_INDEX_ID;
+        for (size_t i = 0; i < list->n_indexes; i++) {
             check_index(&walk, list->indexes[i]);
+            check->totals.indexes_left -= list->indexes[i]->index_id != SQL_PRIMARY_INDEX_ID;
+        }
     } else {
         check_report(check, CHECK_UNCHECKED, "indexes: not checked: %s", error.message);
     }

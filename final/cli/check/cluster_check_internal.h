@@ -32,7 +32,6 @@ struct check_call {
 struct rpc_client *check_client(void *check, uint64_t node_id);
 enum status check_call(struct check *check, uint64_t node_id, struct check_call *call,
                        struct error *error) MUST_CHECK;
-void check_sleep(struct check *check, uint64_t duration_ns);
 /* After a failure: backs off and returns true, or returns false when the time is up. */
 bool check_may_retry(struct check *check, struct check_retry *retry);
 void check_report(struct check *check, enum check_finding kind, const char *format, ...)

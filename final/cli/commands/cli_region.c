@@ -139,10 +139,12 @@ int cli_cluster_settings(struct cli_connection *connection, bool json) {
     struct buf text = BUF_INIT;
     if (cli_report(connection, fetch_settings(connection, &all, &settings)) != 0) return 1;
     if (json) {
-        cli_json_print(
-            json_pack("{sI sI so sb}", "clock_bound_ms", JSON_INT(settings.clock_bound_ms),
-                      "election_timeout_ms", JSON_INT(settings.election_timeout_ms), "home_region",
-                      cli_json_text(settings.home_region), "may_be_outdated", all->may_be_old));
+        cli_json_print(json_pack(
+            "{so sI sI so sb}", "check_interval_ms",
+            cli_json_count(settings.check_interval_ms != INTERVAL_OFF, settings.check_interval_ms),
+            "clock_bound_ms", JSON_INT(settings.clock_bound_ms), "election_timeout_ms",
+            JSON_INT(settings.election_timeout_ms), "home_region",
+            cli_json_text(settings.home_region), "may_be_outdated", all->may_be_old));
         return 0;
     }
     cluster_settings_print(&settings, &text);

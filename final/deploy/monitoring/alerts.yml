@@ -30,6 +30,14 @@ groups:
         expr: cairn_storage_state % 4 > 1  # 2 or 3
         labels: {severity: critical}
         annotations: {summary: "The disk of {{ $labels.instance }} is damaged or full. Run cairn status."}
+      - alert: CairnReplicaDiffers
+        expr: cairn_check_differing_replicas > 0
+        labels: {severity: critical}
+        annotations: {summary: "A replica on {{ $labels.instance }} differs from the others. Run cairn status."}
+      - alert: CairnRangesUnchecked
+        expr: cairn_check_skipped_ranges > 0
+        labels: {severity: warning}
+        annotations: {summary: "The replicas of some ranges were not compared twice in a row. Run cairn check."}
       - alert: CairnDiskStalled
         expr: cairn_storage_state >= 4
         for: 30s

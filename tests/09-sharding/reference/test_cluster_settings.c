@@ -17,6 +17,27 @@ TEST("4", 0, bad_values_are_refused_and_change_nothing) {
     assert_int_equal(250, settings.election_timeout_ms);
 }
 
+TEST("4", 0, an_interval_is_stored_and_printed_as_it_was_given) {
+    static const char *const good[] = {"1s", "1500ms", "90m", "1d", "30d", "off"};
+    static const char *const bad[] = {"", "0s", "999ms", "31d", "4294967295ms", "1", "1.5h", "on"};
+    struct cluster_settings settings = cluster_settings_default(), read;
+    for (size_t i = 0; i < ARRAY_LEN(bad); i++)
+        assert_status(STATUS_INVALID,
+                      cluster_settings_set(&settings, "check_interval", bad[i], NULL));
+    for (size_t i = 0; i < ARRAY_LEN(good); i++) {
+        struct buf bytes = BUF_INIT, text = BUF_INIT;
+        char *line = mem_printf("check_interval    %s\n", good[i]);
+        assert_ok(cluster_settings_set(&settings, "check_interval", good[i], NULL), NULL);
+        cluster_settings_encode(&settings, &bytes);
+        assert_ok(cluster_settings_decode(buf_slice(&bytes), &read, NULL), NULL);
+        cluster_settings_print(&read, &text);
+        assert_memory_equal(line, text.data, strlen(line));
+        mem_free(line);
+        buf_deinit(&text);
+        buf_deinit(&bytes);
+    }
+}
+
 TEST("4", 0, settings_round_trip_and_damaged_ones_never_leave_their_limits) {
     struct cluster_settings settings = cluster_settings_default(), read;
     struct prng prng;

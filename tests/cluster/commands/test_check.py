@@ -1,4 +1,6 @@
-"""`cairn check` on real nodes with RocksDB, and a node with a damaged block."""
+"""`cairn check` and the background check on real nodes with RocksDB, and a node with a damaged block."""
+import base64
+import contextlib
 import ctypes
 import ctypes.util
 import glob
@@ -8,9 +10,10 @@ import re
 import threading
 
 from cairntest import pgwire
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, slow, test, within
+from cairntest.etcd_tools import Http, b64
 from cairntest.processes import SLOW, TABLES, Cluster, until
-from helpers.nodes import metric, page
+from helpers.nodes import cairn, metric, page
 from helpers.statements import query
 
 
@@ -37,10 +40,11 @@ def check(cluster, expected_status):
     return text
 
 
-def delete_a_row(node):
-    """Deletes a key of the data space from the engine of a stopped node."""
+@contextlib.contextmanager
+def engine_of(node):
+    """Opens the engine of a stopped node. Yields a caller of RocksDB's functions, the database, an iterator and an error."""
     library = ctypes.CDLL(ctypes.util.find_library("rocksdb"))
-    error, length = ctypes.c_char_p(), ctypes.c_size_t()
+    error = ctypes.c_char_p()
 
     def call(name, *arguments):
         function = getattr(library, f"rocksdb_{name}")
@@ -51,13 +55,34 @@ def delete_a_row(node):
 
     db = call("open", call("options_create"), os.path.join(node.data, "engine").encode(), ctypes.byref(error))
     iterator = call("create_iterator", db, call("readoptions_create"))
-    call("iter_seek_for_prev", iterator, b"\x31", ctypes.c_size_t(1))
-    for _ in range(2500):  # the last writes may be replayed from the log
-        call("iter_prev", iterator)
-    key = call("iter_key", iterator, ctypes.byref(length))
-    call("delete", db, call("writeoptions_create"), key, length, ctypes.byref(error))
+    yield call, db, iterator, ctypes.byref(error)
     call("iter_destroy", iterator)
     call("close", db)
+
+
+def delete_a_row(node):
+    length = ctypes.c_size_t()
+    with engine_of(node) as (call, db, iterator, error):
+        call("iter_seek_for_prev", iterator, b"\x31", ctypes.c_size_t(1))
+        for _ in range(2500):  # the last writes may be replayed from the log
+            call("iter_prev", iterator)
+        key = call("iter_key", iterator, ctypes.byref(length))
+        call("delete", db, call("writeoptions_create"), key, length, error)
+
+
+def replace_in_values(node, old, new):
+    """Returns the number of values changed."""
+    length, changed = ctypes.c_size_t(), 0
+    with engine_of(node) as (call, db, iterator, error):
+        call("iter_seek_to_first", iterator)
+        while (call("iter_valid", iterator).value or 0) & 0xff:
+            value = ctypes.string_at(call("iter_value", iterator, ctypes.byref(length)), length.value)
+            if old in value:
+                key = call("iter_key", iterator, ctypes.byref(length))
+                call("put", db, call("writeoptions_create"), key, length, value.replace(old, new), ctypes.c_size_t(len(value)), error)
+                changed += 1
+            call("iter_next", iterator)
+    return changed
 
 
 @test
@@ -113,6 +138,56 @@ def a_lost_row_is_found_and_replacing_the_node_repairs_it():
         cluster.add()
         equal(0, cluster.cairn("node", "remove", 3, deadline_s=90)[0])
         within(check(cluster, 0), "6 replicas")
+
+
+def values_through(node):
+    """What a leader read, a follower read and both kinds of etcd read return."""
+    values = {query(node, f"SELECT v FROM marked {clause}").value for clause in ("", "AS OF SYSTEM TIME follower_read_timestamp()")}
+    with contextlib.closing(Http(node.port)) as etcd:
+        for serializable in (False, True):
+            values.add(base64.b64decode(etcd.call("kv/range", key=b64("k"), serializable=serializable)["kvs"][0]["value"]).decode())
+    return values
+
+
+@slow
+def the_cluster_notices_a_leader_that_differs_and_reads_from_the_others():
+    with rocksdb_cluster() as cluster:
+        victim = cluster[3]
+        query(cluster[1], "CREATE TABLE marked AS SELECT 'right value' AS v")
+        with contextlib.closing(Http(victim.port)) as etcd:
+            etcd.call("kv/put", key=b64("k"), value=b64("right value"))
+        load_table(cluster)
+        stop(victim)
+        assert replace_in_values(victim, b"right value", b"wrong value") >= 2
+        victim.start().await_serving()
+        until("node 3 leads all ranges and serves the damage",
+              lambda: all(cluster.cairn("range", "transfer", row["range"], 3)[0] == 0 for row in cluster.ranges())
+              and values_through(victim) == {"wrong value"})
+
+        cairn(cluster, "cluster", "set", "check_interval", "1s")
+        until("both ranges are found", lambda: metric(victim, "cairn_check_differing_replicas") == 2)
+        cairn(cluster, "cluster", "set", "check_interval", "off")
+        warning = "node 3 differs from the majority in range "
+        for _ in ("before a crash", "after it"):
+            for node in cluster.nodes:
+                equal({"right value"}, values_through(node))
+            within(cluster.cairn("status")[1], warning, "no other may fail")
+            until("the dashboard warns", lambda: warning in page(cluster[1], "/cluster.json")[1])
+            within(victim.log_text(), "differs from the majority")
+            cluster.kill_all()
+            cluster.start()
+
+        transfer = ("range", "transfer", cluster.ranges()[-1]["range"], 3)  # the etcd keys have split the tables off
+        until("the transfer is refused", lambda: "differs from the majority" in cluster.cairn(*transfer)[1])
+        until("node 3 is forced", lambda: cluster.cairn(*transfer, "--force")[0] == 0)
+        equal("wrong value", query(cluster[1], "SELECT v FROM marked").value)
+
+        stop(victim)
+        added = cluster.add()
+        equal(0, cluster.cairn("node", "remove", 3, deadline_s=90)[0])
+        within(check(cluster, 0), "9 replicas")
+        equal({"right value"}, values_through(added))
+        assert "differ" not in cluster.cairn("status")[1]
 
 
 @test

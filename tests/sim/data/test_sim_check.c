@@ -5,12 +5,10 @@
 
 #include "campaign.h"
 #include "chaos.h"
-#include "cli_key.h"
 #include "cluster_check.h"
 #include "co.h"
 #include "harness.h"
 #include "mem.h"
-#include "mvcc.h"
 #include "range_checksum.h"
 #include "sim_checker.h"
 #include "sql_check_service.h"
@@ -107,34 +105,6 @@ static void start_with_table(struct sim_cluster *cluster) {
     sim_run(cluster->sim, NS_PER_S);
 }
 
-enum tampering { REMOVE_VERSION, ALTER_VERSION };
-
-/* Changes the newest version of a key behind Raft's back. */
-static void tamper(struct sim_cluster *cluster, uint64_t node, const char *key_text,
-                   enum tampering how) {
-    struct engine *engine = cairn_node_engine(sim_node(cluster->sim, node));
-    struct buf key = BUF_INIT, prefix = BUF_INIT, value = BUF_INIT;
-    struct write_batch batch;
-    assert_status(STATUS_OK, cli_key_parse(key_text, &key, NULL));
-    mvcc_encode_prefix(&prefix, buf_slice(&key));
-    struct engine_iterator *it = engine_iterator_new(engine, NULL);
-    assert_true(engine_iterator_seek(it, buf_slice(&prefix)));
-    assert_memory_equal(prefix.data, engine_iterator_key(it).data, prefix.len);
-    buf_append_slice(&value, engine_iterator_value(it));
-    value.data[value.len - 1] ^= 4;
-    write_batch_init(&batch);
-    if (how == REMOVE_VERSION)
-        write_batch_delete(&batch, engine_iterator_key(it));
-    else
-        write_batch_put(&batch, engine_iterator_key(it), buf_slice(&value));
-    engine_iterator_free(it);
-    assert_status(STATUS_OK, engine_write(engine, &batch, NULL));
-    write_batch_deinit(&batch);
-    buf_deinit(&key);
-    buf_deinit(&prefix);
-    buf_deinit(&value);
-}
-
 TEST("1", 0, one_changed_bit_is_blamed_on_its_node_whether_it_leads_or_follows) {
     struct sim_cluster cluster;
     struct checker checker;
@@ -206,6 +176,18 @@ TEST("1", 0, missing_and_dangling_entries_of_an_inverted_index_are_counted) {
         tamper(&cluster, node, "/101/1/8", REMOVE_VERSION);
     check_now(&checker, &cluster);
     assert_finding(&checker, "entries without a matching row: 1,");
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, the_progress_counts_no_table_with_enum_columns_as_an_index) {
+    struct sim_cluster cluster;
+    struct checker checker;
+    start_with_table(&cluster);
+    run_sql(&cluster, "CREATE TYPE mood AS ENUM ('glad')");
+    run_sql(&cluster, "CREATE TABLE people (m mood)");
+    check_now(&checker, &cluster);
+    assert_int_equal(1, checker.totals.indexes);
+    assert_int_equal(1, checker.announced_indexes);
     sim_cluster_stop(&cluster);
 }
 

@@ -3,12 +3,20 @@
 
 #include <stdio.h>
 
+#include "cli_key.h"
 #include "harness.h"
+#include "mvcc.h"
 
 static void note_finding(void *arg, const char *text) {
     struct checker *checker = arg;
     size_t len = strlen(checker->findings);
     snprintf(checker->findings + len, sizeof(checker->findings) - len, "%s\n", text);
+}
+
+static void note_progress(void *arg, const struct check_totals *totals) {
+    struct checker *checker = arg;
+    size_t total = totals->indexes + totals->indexes_left;
+    if (total > checker->announced_indexes) checker->announced_indexes = total;
 }
 
 static void run_checker(void *arg) {
@@ -17,6 +25,7 @@ static void run_checker(void *arg) {
                                                             .nodes = &checker->nodes,
                                                             .retry_ns = 30 * NS_PER_S,
                                                             .on_finding = note_finding,
+                                                            .on_progress = note_progress,
                                                             .arg = checker});
     checker->done = true;
 }
@@ -46,4 +55,28 @@ void finish_check(struct checker *checker) {
 void check_now(struct checker *checker, const struct sim_cluster *cluster) {
     start_check(checker, cluster);
     finish_check(checker);
+}
+
+void tamper(struct sim_cluster *cluster, uint64_t node, const char *key_text, enum tampering how) {
+    struct engine *engine = cairn_node_engine(sim_node(cluster->sim, node));
+    struct buf key = BUF_INIT, prefix = BUF_INIT, value = BUF_INIT;
+    struct write_batch batch;
+    assert_status(STATUS_OK, cli_key_parse(key_text, &key, NULL));
+    mvcc_encode_prefix(&prefix, buf_slice(&key));
+    struct engine_iterator *it = engine_iterator_new(engine, NULL);
+    assert_true(engine_iterator_seek(it, buf_slice(&prefix)));
+    assert_memory_equal(prefix.data, engine_iterator_key(it).data, prefix.len);
+    buf_append_slice(&value, engine_iterator_value(it));
+    value.data[value.len - 1] ^= 4;
+    write_batch_init(&batch);
+    if (how == REMOVE_VERSION)
+        write_batch_delete(&batch, engine_iterator_key(it));
+    else
+        write_batch_put(&batch, engine_iterator_key(it), buf_slice(&value));
+    engine_iterator_free(it);
+    assert_status(STATUS_OK, engine_write(engine, &batch, NULL));
+    write_batch_deinit(&batch);
+    buf_deinit(&key);
+    buf_deinit(&prefix);
+    buf_deinit(&value);
 }

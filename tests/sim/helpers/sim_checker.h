@@ -16,6 +16,7 @@ struct checker {
     struct cli_nodes nodes;
     bool done;
     struct check_totals totals;
+    size_t announced_indexes; /* the highest total that the progress has shown */
     char findings[4096];
 };
 
@@ -24,5 +25,9 @@ void start_check(struct checker *checker, const struct sim_cluster *cluster);
 void finish_check(struct checker *checker);
 /* Both. */
 void check_now(struct checker *checker, const struct sim_cluster *cluster);
+
+enum tampering { REMOVE_VERSION, ALTER_VERSION };
+/* Changes the newest version of a key behind Raft's back. A second ALTER_VERSION restores it. */
+void tamper(struct sim_cluster *cluster, uint64_t node, const char *key_text, enum tampering how);
 
 #endif

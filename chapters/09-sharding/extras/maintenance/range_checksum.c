@@ -5,23 +5,23 @@
 #include "mem.h"
 #include "ranges_internal.h"
 #include "rpc_service.h"
+#include "store_early.h"
 
 #define PAUSE_LIMIT_NS (2 * NS_PER_S)
 #define CATCH_UP_LIMIT_NS (10 * NS_PER_S)
-#define QUIESCE_WAIT_MIN_NS (50 * NS_PER_MS)
-#define QUIESCE_WAIT_MAX_NS (500 * NS_PER_MS)
+#define CHOICE_LIMIT_NS (1500 * NS_PER_MS) /* within the followers' pause */
 #define POLL_INTERVAL_NS NS_PER_MS
 
 /*   DONE, PAUSED, CATCHING_UP   pause_range   PAUSED
- *   PAUSED                      quiesce       QUIESCING     (the leader)
+ *   PAUSED                      choose_index  CHOOSING      (the leader)
  *   PAUSED                      catch_up      CATCHING_UP   (a follower)
- *   QUIESCING, CATCHING_UP      start_scan    SCANNING
+ *   CHOOSING, CATCHING_UP       start_scan    SCANNING
  *   SCANNING                    on_scanned    DONE
  *   any other                   abandon       DONE */
 enum checksum_state {
     CHECKSUM_DONE,
     CHECKSUM_PAUSED,
-    CHECKSUM_QUIESCING,
+    CHECKSUM_CHOOSING,
     CHECKSUM_CATCHING_UP,
     CHECKSUM_SCANNING
 };
@@ -43,7 +43,6 @@ struct checksum_service {
     uint64_t client, range, epoch, index;
     uint64_t deadline_ns; /* of CATCHING_UP */
     struct env_timer timer;
-    struct rpc_call *call; /* of QUIESCING */
     struct env_work work;
     struct checksum_scan scan;
 };
@@ -51,28 +50,15 @@ struct checksum_service {
 static void resume_applying(struct checksum_service *service) {
     const struct local_range *range = ranges_find(service->ranges, service->range);
     env_timer_stop(&service->timer);
-    if (range) replica_limit_apply(range->replica, 0);
+    if (!range) return;
+    replica_limit_apply(range->replica, 0);
+    store_suspend_early(range->store, false);
 }
 
 static void abandon(struct checksum_service *service, enum status status, const char *reason) {
     resume_applying(service);
     error_set(&service->scan.error, status, "%s", reason);
     service->state = CHECKSUM_DONE;
-}
-
-static void reply(const struct checksum_service *service, struct rpc_call *call) {
-    Cairn__ChecksumReply message = CAIRN__CHECKSUM_REPLY__INIT;
-    message.index = service->index;
-    message.done = service->state == CHECKSUM_DONE;
-    if (message.done) {
-        message.checksum = service->scan.checksum;
-        message.keys = service->scan.keys;
-        message.size_bytes = service->scan.size_bytes;
-    }
-    if (message.done && service->scan.error.status != STATUS_OK)
-        rpc_reply_error(call, &service->scan.error);
-    else
-        rpc_reply_message(call, &message.base);
 }
 
 /* ---- scanning ------------------------------------------------------------------------------- */
@@ -125,68 +111,34 @@ static void start_scan(struct checksum_service *service, const struct local_rang
 
 /* ---- the leader chooses the index ----------------------------------------------------------- */
 
-/* Like a split, the command waits for the writes under way, and new ones wait behind it. It
- * writes nothing. The payload is the longest wait in nanoseconds. */
-static enum status quiesce_declare(struct evaluation *evaluation, struct error *error) {
-    const struct held_range *range = evaluation->command->context;
-    if (!evaluation_is_for_node(evaluation) || evaluation->payload.len != sizeof(uint64_t))
-        return error_set(error, STATUS_INVALID, "only a node may quiesce a range");
-    evaluation->stamps_nothing = true;
-    evaluation->latch_patience_ns = load_u64le(evaluation->payload.data);
-    struct slice start = arena_dup_slice(evaluation->arena, range->seen.descriptor->start);
-    struct slice end = arena_dup_slice(evaluation->arena, range->seen.descriptor->end);
-    declaration_add(evaluation, span_range(STORE_SPACE_DATA, start, end), SPAN_WRITE);
-    start = range_own_key(evaluation, range->seen.id, "");
-    end = range_own_key(evaluation, range->seen.id + 1, "");
-    declaration_add(evaluation, span_range(STORE_SPACE_LOCAL, start, end), SPAN_WRITE);
-    bool is_stuck = store_undecided_ns(range->seen.store) >
-                    evaluation->latch_patience_ns + store_slack_ns(range->seen.store);
-    return is_stuck ? range_check_decided(evaluation, error) : STATUS_OK;
-}
-
-static enum status quiesce_evaluate(struct evaluation *evaluation, struct error *error) {
-    return range_check_decided(evaluation, error); /* invariant 1 */
-}
-
-void range_checksum_register(struct held_range *range) {
-    range->quiesce = (struct command){RANGE_QUIESCE, COMMAND_WRITE,   "range_quiesce",
-                                      range,         quiesce_declare, quiesce_evaluate};
-    store_register(range->seen.store, &range->quiesce);
-}
-
-/* A success comes in the same step as the evaluation: nothing has been applied since. A failure may
- * come while the ranges are being freed, and must not touch them. */
-static void on_quiesced(void *arg, const struct store_result *result) {
-    struct checksum_service *service = arg;
-    if (result->status != STATUS_OK) {
-        error_set(&service->scan.error, STATUS_BUSY, "%s", result->error->message);
-        service->state = CHECKSUM_DONE;
-        reply(service, service->call);
-        return;
-    }
+/* Returns false to be called again. A frozen range's keys may belong to its neighbour already. */
+static bool try_index(struct checksum_service *service) {
     const struct local_range *range = ranges_find(service->ranges, service->range);
-    if (range && range->descriptor->epoch == service->epoch &&
-        replica_apply_is_idle(range->replica)) {
-        service->index = replica_raft_status(range->replica).applied;
+    if (!range || range->descriptor->epoch != service->epoch ||
+        range->descriptor->phase == RANGE_FROZEN) {
+        abandon(service, STATUS_BUSY, "the range is changing");
+    } else if (!store_leads(range->store, NULL)) {
+        abandon(service, STATUS_BUSY, "this node does not lead the range");
+    } else if (replica_apply_is_idle(range->replica) && !store_has_early_writes(range->store)) {
+        service->index = replica_raft_status(range->replica).applied; /* invariant 1 */
         start_scan(service, range);
     } else {
-        abandon(service, STATUS_BUSY, "the range is changing");
+        store_suspend_early(range->store, true);
+        return false;
     }
-    reply(service, service->call);
+    return true;
 }
 
-static void quiesce(struct checksum_service *service, const struct local_range *range,
-                    uint32_t retries, struct rpc_call *call) {
-    struct request request = request_init(env_deadline_ns(service->env, PAUSE_LIMIT_NS));
-    request.principal = PRINCIPAL_NODE;
-    uint64_t wait_ns = QUIESCE_WAIT_MIN_NS + retries * QUIESCE_WAIT_MIN_NS;
-    uint8_t payload[sizeof(uint64_t)];
-    store_u64le(payload, wait_ns < QUIESCE_WAIT_MAX_NS ? wait_ns : QUIESCE_WAIT_MAX_NS);
+static void choose_index(struct checksum_service *service) {
+    uint64_t deadline_ns = env_deadline_ns(service->env, CHOICE_LIMIT_NS);
     resume_applying(service);
-    service->state = CHECKSUM_QUIESCING;
-    service->call = call;
-    store_execute(range->store, RANGE_QUIESCE, slice_of(payload, sizeof(payload)), &request,
-                  on_quiesced, service);
+    service->state = CHECKSUM_CHOOSING;
+    while (!try_index(service)) {
+        if (env_now_ns(service->env) < deadline_ns && task_sleep(service->env, POLL_INTERVAL_NS))
+            continue;
+        abandon(service, STATUS_BUSY, "a transaction in the range is undecided");
+        return;
+    }
 }
 
 /* ---- a follower goes there ------------------------------------------------------------------ */
@@ -224,19 +176,12 @@ static void on_timer(void *arg) {
 
 /* ---- requests ------------------------------------------------------------------------------- */
 
-static enum status refuse_missing(struct error *error) {
-    return error_set(error, STATUS_NOT_FOUND, "the node has no replica of the range");
-}
-
 static enum status refuse_busy(struct error *error) {
     return error_set(error, STATUS_BUSY, "the node is computing another checksum");
 }
 
-static enum status pause_range(void *arg, struct rpc_job *job, struct error *error) {
-    struct checksum_service *service = arg;
-    const Cairn__ChecksumRequest *request = job->message;
-    const struct local_range *range = ranges_find(service->ranges, request->range);
-    if (!range) return refuse_missing(error);
+static enum status pause_range(struct checksum_service *service, const struct local_range *range,
+                               const Cairn__ChecksumRequest *request, struct error *error) {
     bool waits = service->state == CHECKSUM_PAUSED || service->state == CHECKSUM_CATCHING_UP;
     if (service->state != CHECKSUM_DONE && !(waits && request->client == service->client))
         return refuse_busy(error);
@@ -249,38 +194,53 @@ static enum status pause_range(void *arg, struct rpc_job *job, struct error *err
     /* From what is committed, so that a series of pauses cannot hold the replica back for good. */
     replica_limit_apply(range->replica, replica_raft_status(range->replica).commit);
     env_timer_start(service->env, &service->timer, env_deadline_ns(service->env, PAUSE_LIMIT_NS));
-    reply(service, rpc_job_take_call(job));
     return STATUS_OK;
 }
 
-static enum status compute_checksum(void *arg, struct rpc_job *job, struct error *error) {
-    struct checksum_service *service = arg;
-    const Cairn__ChecksumRequest *request = job->message;
+enum status checksum_execute(struct checksum_service *service, uint32_t method,
+                             const Cairn__ChecksumRequest *request, Cairn__ChecksumReply *reply,
+                             struct error *error) {
     const struct local_range *range = ranges_find(service->ranges, request->range);
-    if (!range) return refuse_missing(error);
-    if (request->client != service->client || request->range != service->range)
+    if (!range) return error_set(error, STATUS_NOT_FOUND, "the node has no replica of the range");
+    if (method == METHOD_CHECKSUM_PAUSE)
+        TRY(pause_range(service, range, request, error));
+    else if (request->client != service->client || request->range != service->range)
         return refuse_busy(error);
-    if (service->state == CHECKSUM_PAUSED && request->index == 0) {
-        quiesce(service, range, request->retries, rpc_job_take_call(job));
-    } else {
-        if (service->state == CHECKSUM_PAUSED) catch_up(service, range, request->index);
-        reply(service, rpc_job_take_call(job));
-    }
+    else if (service->state == CHECKSUM_PAUSED && request->index == 0)
+        choose_index(service);
+    else if (service->state == CHECKSUM_PAUSED)
+        catch_up(service, range, request->index);
+    cairn__checksum_reply__init(reply);
+    reply->index = service->index;
+    reply->done = service->state == CHECKSUM_DONE;
+    if (!reply->done) return STATUS_OK;
+    reply->checksum = service->scan.checksum;
+    reply->keys = service->scan.keys;
+    reply->size_bytes = service->scan.size_bytes;
+    *error = service->scan.error;
+    return error->status;
+}
+
+static enum status serve(void *service, struct rpc_job *job, struct error *error) {
+    Cairn__ChecksumReply reply;
+    TRY(checksum_execute(service, job->method, job->message, &reply, error));
+    rpc_pack(&job->reply, &reply.base);
     return STATUS_OK;
 }
 
 static void deinit(void *service) { env_timer_stop(&((struct checksum_service *)service)->timer); }
 
-void checksum_serve(struct ranges *ranges, struct rpc_server *server) {
-    static const struct rpc_procedure table[] = {{METHOD_CHECKSUM_PAUSE, "checksum pause",
-                                                  pause_range,
+struct checksum_service *checksum_serve(struct ranges *ranges, struct rpc_server *server) {
+    static const struct rpc_procedure table[] = {{METHOD_CHECKSUM_PAUSE, "checksum pause", serve,
                                                   .takes = &cairn__checksum_request__descriptor},
-                                                 {METHOD_CHECKSUM, "checksum", compute_checksum,
-                                                  .takes = &cairn__checksum_request__descriptor}};
+                                                 {METHOD_CHECKSUM, "checksum", serve,
+                                                  .takes = &cairn__checksum_request__descriptor,
+                                                  .suspends = true}};
     struct tasks *tasks = ranges->options.tasks;
     struct checksum_service *service = TASKS_NEW(tasks, struct checksum_service, deinit);
     service->ranges = ranges;
     service->env = ranges->options.env;
     env_timer_init(&service->timer, on_timer, service);
     rpc_serve(server, tasks, &(struct rpc_service){table, ARRAY_LEN(table), .arg = service});
+    return service;
 }

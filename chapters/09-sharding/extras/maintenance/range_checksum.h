@@ -9,28 +9,34 @@
  *  3. METHOD_CHECKSUM with that index to every replica, until each is `done`. A follower applies up
  *     to the index, takes a snapshot and resumes. The snapshots are read on LANE_SCAN.
  *
- * Nothing is written, so this works on a full disk.
+ * Nothing is written and no command waits, so this works on a full disk, and wakes no idle range.
  *
  * Invariants
- *  1. No transaction is undecided at the index. Otherwise a present or former leader might have
- *     applied its writes ahead of the log (store_early.c).
+ *  1. At the index, no present or former leader has applied writes ahead of the log
+ *     (store_early.h).
  *  2. A pause ends by itself if the client goes away.
  *  3. A node works on one checksum at a time.
  *
  * Errors: CORRUPT or IO, the replica cannot be read; DEADLINE, it did not reach the index; INVALID.
- * After any other, begin again at step 1. On the loop; nothing suspends. */
+ * After any other, begin again at step 1. */
 #ifndef CAIRN_RANGE_CHECKSUM_H
 #define CAIRN_RANGE_CHECKSUM_H
 
-#include "command_ids.h"
 #include "range_checksum.pb-c.h"
 #include "ranges.h"
 #include "rpc_server.h"
+#include "task.h"
+
+struct checksum_service;
 
 /* RPC method numbers; never reused. */
 enum { METHOD_CHECKSUM_PAUSE = 0x0950, METHOD_CHECKSUM = 0x0951 };
 
 /* The service belongs to ranges_options.tasks. */
-void checksum_serve(struct ranges *ranges, struct rpc_server *server);
+struct checksum_service *checksum_serve(struct ranges *ranges, struct rpc_server *server);
+/* Either method, for a task on this node. Step 2 may suspend. */
+enum status checksum_execute(struct checksum_service *service, uint32_t method,
+                             const Cairn__ChecksumRequest *request, Cairn__ChecksumReply *reply,
+                             struct error *error) MUST_CHECK;
 
 #endif
