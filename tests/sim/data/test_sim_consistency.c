@@ -106,10 +106,12 @@ static const char *find_warning(const struct scene *scene, const char *text) {
     for (uint64_t machine = 1; machine <= scene->cluster->last_machine; machine++) {
         struct cairn_node *node = serving_node(scene, machine);
         struct arena arena;
-        char **warnings;
+        Cairn__RangeReports page = CAIRN__RANGE_REPORTS__INIT;
         arena_init(&arena, 0);
-        for (size_t i = node ? cairn_node_warnings(node, &arena, &warnings) : 0; i-- > 0;)
-            if (strstr(warnings[i], text)) snprintf(found, sizeof(found), "%s", warnings[i]);
+        if (node != NULL) cairn_node_fill_report(node, &page, &arena);
+        for (size_t i = page.n_warnings; i-- > 0;)
+            if (strstr(page.warnings[i], text))
+                snprintf(found, sizeof(found), "%s", page.warnings[i]);
         arena_deinit(&arena);
     }
     return found[0] != '\0' ? found : NULL;
