@@ -14,7 +14,6 @@
 #ifndef CAIRN_BUDGET_H
 #define CAIRN_BUDGET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

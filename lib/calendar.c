@@ -1,6 +1,8 @@
 /* calendar.c - the arithmetic of days. */
 #include "calendar.h"
 
+#include <stdckdint.h>
+
 /* Years begin in March here, so that the day that comes and goes is the last one. Four hundred of
  * them are a whole number of days (Hinnant, "chrono-compatible low-level date algorithms"). */
 enum { ERA_YEARS = 400, ERA_DAYS = 146097, ERA_TO_2000 = 730425 };
@@ -54,7 +56,7 @@ bool calendar_join(const struct civil_time *civil, int64_t *us) {
     int64_t day = calendar_day(civil->year, civil->month, civil->day);
     int64_t time = civil->hour * US_PER_HOUR + civil->minute * US_PER_MINUTE +
                    civil->second * US_PER_SECOND + civil->microsecond;
-    bool overflow = __builtin_mul_overflow(day, US_PER_DAY, us);
-    overflow |= __builtin_add_overflow(*us, time, us);
+    bool overflow = ckd_mul(us, day, US_PER_DAY);
+    overflow |= ckd_add(us, *us, time);
     return !overflow && calendar_holds(*us);
 }

@@ -5,7 +5,6 @@
 #ifndef CAIRN_CALENDAR_H
 #define CAIRN_CALENDAR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define US_PER_SECOND INT64_C(1000000)

@@ -6,7 +6,6 @@
 #ifndef CAIRN_CO_STACK_H
 #define CAIRN_CO_STACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #ifndef __has_feature

@@ -15,8 +15,6 @@
 #ifndef CAIRN_ENV_H
 #define CAIRN_ENV_H
 
-#include <stdbool.h>
-
 #include "buf.h"
 #include "log.h"
 #include "prng.h"

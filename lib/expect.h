@@ -13,8 +13,6 @@
 #ifndef CAIRN_EXPECT_H
 #define CAIRN_EXPECT_H
 
-#include <stdbool.h>
-
 struct cancel_token;
 struct pace;
 

@@ -10,7 +10,6 @@
 #ifndef CAIRN_PLACES_H
 #define CAIRN_PLACES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct places {

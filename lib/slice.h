@@ -4,7 +4,6 @@
 #ifndef CAIRN_SLICE_H
 #define CAIRN_SLICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

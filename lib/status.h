@@ -7,7 +7,6 @@
 #ifndef CAIRN_STATUS_H
 #define CAIRN_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*        name            meaning */

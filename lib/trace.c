@@ -13,7 +13,7 @@
 #define CALL_MASK UINT64_C(0xfff)
 enum { SYNCS_MAX = 4096 /* spans that wait for an fsync; further ones are left out */ };
 
-_Static_assert(TRACE_CALLS_MAX <= CALL_MASK, "a context can number every call");
+static_assert(TRACE_CALLS_MAX <= CALL_MASK, "a context can number every call");
 
 struct tracer *tracer_of(const struct env *env) {
     return env->core->tracer;

@@ -52,7 +52,7 @@ struct slot {
     uint64_t started_ns;
 };
 
-static _Noreturn void fail(const struct slot *slot, const char *reason) {
+[[noreturn]] static void fail(const struct slot *slot, const char *reason) {
     fprintf(stderr, "kv_bench: %s of key %zu on port %zu: %s\n",
             slot->bench->reading_back ? "get" : "put", slot->key, slot->bench->port + slot->node,
             reason);

@@ -19,7 +19,7 @@ LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
 comma       := ,
 space       := $(subst ,, )
-COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w \
+COMPILE_LIVE = emcc -std=c23 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w \
                $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include
 LINK_LIVE    = NODE_PATH=/usr/share/nodejs emcc -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
                -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node \

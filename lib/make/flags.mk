@@ -9,7 +9,7 @@ OPTIMIZE := $(or $(OPTIMIZE.$(VARIANT)),$(error VARIANT is asan, tsan or cov))
 endif
 
 # BASE is for every source, and STRICT for those that are not generated.
-BASE   := -std=c17 -D_GNU_SOURCE -pthread $(OPTIMIZE) $(CFLAGS)
+BASE   := -std=c23 -D_GNU_SOURCE -pthread $(OPTIMIZE) $(CFLAGS)
 STRICT := -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror)
 
 CLANG := $(findstring clang,$(shell $(CC) --version 2>/dev/null))

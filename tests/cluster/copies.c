@@ -24,9 +24,9 @@ static const char *value;
 static size_t value_len;
 static int output = -1;
 static uintptr_t program; /* where it is loaded */
-static _Thread_local int busy;
+static thread_local int busy;
 
-#define NEXT(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
+#define NEXT(name) ((typeof(&(name)))dlsym(RTLD_NEXT, #name))
 
 static const char *find(const void *bytes, size_t len) {
     return value == NULL || busy || len < value_len ? NULL : memmem(bytes, len, value, value_len);

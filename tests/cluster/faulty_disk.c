@@ -11,7 +11,6 @@
 #include <fnmatch.h>
 #include <semaphore.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +49,7 @@ static bool fails(const char *operation, int descriptor, const char *path) {
 }
 
 #define FORWARD(operation, descriptor, path, function, ...)                                        \
-    static __typeof__(function) *next;                                                             \
+    static typeof(function) *next;                                                                 \
     if (!next) *(void **)&next = dlsym(RTLD_NEXT, #function);                                      \
     return fails(operation, descriptor, path) ? -1 : next(__VA_ARGS__)
 

@@ -10,7 +10,6 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -30,7 +29,7 @@ enum { CLOCKS = CLOCK_BOOTTIME + 1 };
 
 static const volatile int64_t *slow_from_ns;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
-static _Thread_local bool is_loop;
+static thread_local bool is_loop;
 
 __attribute__((constructor)) static void set_up(void) {
     const char *path = getenv("SLOW_FROM");
@@ -92,7 +91,7 @@ static int finish_iteration(int64_t began_ns) {
 
 int epoll_pwait(int poll, struct epoll_event *events, int count, int timeout_ms,
                 const sigset_t *mask) {
-    static _Thread_local int64_t began_ns;
+    static thread_local int64_t began_ns;
     if (is_loop && is_slow(CLOCK_MONOTONIC)) {
         int remaining_ms = SLOWDOWN * timeout_ms - finish_iteration(began_ns);
         if (timeout_ms > 0) timeout_ms = remaining_ms > 0 ? remaining_ms : 0;

@@ -1,7 +1,6 @@
 /* assertions.c - the assertions of harness.h, which show the expected and the actual value. */
 #include "harness.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

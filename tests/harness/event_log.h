@@ -7,7 +7,6 @@
 #ifndef CAIRN_EVENT_LOG_H
 #define CAIRN_EVENT_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -77,7 +77,7 @@ void harness_register(struct harness_test *test);
 
 /* Ends a test that cannot run on this system or in this build. It is named with the reason, and
  * counted as skipped. Graded tests never skip. */
-_Noreturn void harness_skip(const char *reason);
+[[noreturn]] void harness_skip(const char *reason);
 #ifdef __linux__
 #define harness_needs_linux(what) ((void)0)
 #else

@@ -49,7 +49,7 @@ static struct {
 uint64_t lab_steps(void) { return steps; }
 void lab_allow(uint64_t more) { last_step = steps + more; }
 
-static _Noreturn void stop(const char *kind, const char *format, va_list arguments) {
+[[noreturn]] static void stop(const char *kind, const char *format, va_list arguments) {
     fprintf(stderr, "%s: ", kind);
     vfprintf(stderr, format, arguments);
     fputs("\n", stderr);
@@ -68,7 +68,7 @@ void lab_stop_for_cost(const char *format, ...) {
     stop("too costly", format, arguments);
 }
 
-static _Noreturn void stop_at_limit(void) {
+[[noreturn]] static void stop_at_limit(void) {
     if (!measure.what && costs.unit)
         lab_stop_for_cost("far too many steps with %u %s", costs.size, costs.unit);
     if (!measure.what) lab_stop("it does not end: an infinite loop, or far too many steps");

@@ -14,10 +14,10 @@ uint64_t lab_steps(void);
 /* Fails the test, with a stack trace, if the module takes so many further steps. */
 void lab_allow(uint64_t steps);
 /* Fails the test with a message and a stack trace. */
-__attribute__((format(printf, 1, 2))) _Noreturn void lab_stop(const char *format, ...);
+[[noreturn]] __attribute__((format(printf, 1, 2))) void lab_stop(const char *format, ...);
 /* The same without a trace, for a sum that exceeds its limit: the line that happens to be running
  * need not be the cause. */
-__attribute__((format(printf, 1, 2))) _Noreturn void lab_stop_for_cost(const char *format, ...);
+[[noreturn]] __attribute__((format(printf, 1, 2))) void lab_stop_for_cost(const char *format, ...);
 /* Runs `handler` between any two steps, except those of its own calls. NULL ends that. */
 void lab_interrupt(void (*handler)(void *arg), void *arg);
 /* For a handler that acts now: remembers the last atomic access of the interrupted code. */

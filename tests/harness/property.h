@@ -81,7 +81,7 @@ const char *quoted(struct slice bytes);
 /* For the macros above. */
 void property_check(void (*body)(void), unsigned cases);
 bool property_draw_more(size_t done, size_t most, int loop);
-__attribute__((format(printf, 4, 5))) _Noreturn void
+[[noreturn]] __attribute__((format(printf, 4, 5))) void
 property_fail(int invariant, const char *file, int line, const char *format, ...);
 void property_compare(int invariant, uint64_t expected, uint64_t actual, const char *expression,
                       char type, const char *file, int line);

@@ -5,7 +5,6 @@
 #ifndef CAIRN_RESOURCES_H
 #define CAIRN_RESOURCES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -16,8 +16,8 @@ enum { TODO_EXIT_STATUS = 98 };
 
 #define TODO(step, task) todo_reached((step), (task), __func__)
 
-_Noreturn static inline void todo_reached(const char *step, const char *task,
-                                          const char *function) {
+[[noreturn]] static inline void todo_reached(const char *step, const char *task,
+                                             const char *function) {
     const char *path = getenv("CAIRN_TODO");
     int log = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT, 0600) : -1;
     char line[512];

@@ -425,7 +425,7 @@ def check_headers():
 
     def compile_alone(path):
         quote = [word for d in visible_dirs(path) for word in ("-iquote", d, "-iquote", generated_dir(d))]
-        command = [compiler, "-std=c17", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Wshadow", "-Wconversion",
+        command = [compiler, "-std=c23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Wshadow", "-Wconversion",
                    "-Werror", "-fsyntax-only", *quote, *flags, "-x", "c", "-"]
         text = f'#include "{os.path.basename(path)}"\n#include "{os.path.basename(path)}"\n'
         return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE,

@@ -48,7 +48,7 @@ def findings(*command: str) -> str:
 
 def clang_tidy(path: str) -> str:
     """Reports on this source or header alone: what it includes may be exempt. Warnings are left to the build."""
-    return findings("clang-tidy", "-p", "build", "--quiet", "--header-filter=^$", "--extra-arg=-w", path)
+    return findings("clang-tidy-22", "-p", "build", "--quiet", "--header-filter=^$", "--extra-arg=-w", path)
 
 
 def flake8(paths: list[str]) -> str:

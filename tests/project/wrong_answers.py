@@ -51,10 +51,10 @@ WRONG_ANSWERS = {
         wrong("replays without moving the offset", "power-cuts", "wal.c",
               "wal->size_bytes += HEADER_BYTES + payload.len;", "")],
     "2.1": [
-        wrong("lets the sum wrap", "add", "machine.c", "__builtin_add_overflow(sum, command->amount, &sum)",
-              "__builtin_add_overflow(sum, command->amount, &sum) && false"),
-        wrong("lets a negative sum wrap", "add", "machine.c", "__builtin_add_overflow(sum, command->amount, &sum)",
-              "__builtin_add_overflow(sum, command->amount, &sum) && command->amount > 0"),
+        wrong("lets the sum wrap", "add", "machine.c", "ckd_add(&sum, sum, command->amount)",
+              "ckd_add(&sum, sum, command->amount) && false"),
+        wrong("lets a negative sum wrap", "add", "machine.c", "ckd_add(&sum, sum, command->amount)",
+              "ckd_add(&sum, sum, command->amount) && command->amount > 0"),
         wrong("adds to a value that only begins with digits", "add", "machine.c", "!text_to_integer(value, &sum)",
               '__builtin_sscanf(value, "%" SCNd64, &sum) != 1')],
     "2.2": [
@@ -226,8 +226,8 @@ WRONG_ANSWERS = {
     "7.3": [
         wrong("takes every column for an integer", "expressions", "expr.c", "expr->type = table->columns[i].type;",
               "expr->type = TYPE_INT;"),
-        wrong("subtracts the wrong way round", "expressions", "expr.c", "__builtin_sub_overflow(a.integer, b.integer",
-              "__builtin_sub_overflow(b.integer, a.integer"),
+        wrong("subtracts the wrong way round", "expressions", "expr.c", "ckd_sub(&out->integer, a.integer, b.integer",
+              "ckd_sub(&out->integer, b.integer, a.integer"),
         wrong("groups from the right", "expressions", "parser.c", "op->precedence + 1", "op->precedence"),
         wrong("ignores precedence", "expressions", "parser.c", "parse_binary(parser, op->precedence + 1)",
               "parse_operand(parser)")],

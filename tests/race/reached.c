@@ -14,8 +14,8 @@ void record_and_run(struct env_work *work) __asm__("__wrap_env_work_run");
 
 /* The list is per thread, because a lock would order the workers and hide races between them. */
 static bool is_new(uintptr_t address) {
-    static _Thread_local uintptr_t seen[FUNCTIONS_MAX];
-    static _Thread_local size_t count;
+    static thread_local uintptr_t seen[FUNCTIONS_MAX];
+    static thread_local size_t count;
     for (size_t i = 0; i < count; i++)
         if (seen[i] == address) return false;
     assert(count < FUNCTIONS_MAX);

@@ -6,8 +6,6 @@
 #ifndef CAIRN_LINE_EDITOR_H
 #define CAIRN_LINE_EDITOR_H
 
-#include <stdbool.h>
-
 #include "status.h"
 
 enum { LINE_EDITOR_BYTES_MAX = 64 * 1024 * 1024 };

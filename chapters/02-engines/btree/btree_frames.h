@@ -9,8 +9,6 @@
 #ifndef CAIRN_BTREE_FRAMES_H
 #define CAIRN_BTREE_FRAMES_H
 
-#include <stdalign.h>
-
 #include "btree_page.h"
 
 struct btree_frame {

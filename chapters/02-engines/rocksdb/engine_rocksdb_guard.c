@@ -153,7 +153,7 @@ static enum status check_move(struct rocksdb_iterator *it, enum move move, struc
 
 /* Counters are per thread, and an iterator may be handed from one thread to another. */
 static void bind_counters(struct iterator_guard *guard) {
-    static _Thread_local char thread_marker;
+    static thread_local char thread_marker;
     if (guard->thread == &thread_marker) return;
     if (guard->counters != NULL) rocksdb_perfcontext_destroy(guard->counters);
     guard->counters = rocksdb_perfcontext_create();

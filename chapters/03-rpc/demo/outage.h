@@ -3,8 +3,6 @@
 #ifndef CAIRN_OUTAGE_H
 #define CAIRN_OUTAGE_H
 
-#include <stdbool.h>
-
 /* Prints a line for every second. `naive`: clients call again until it works. */
 void outage_print(bool naive);
 

@@ -5,7 +5,6 @@
 #ifndef CAIRN_ID_MAP_H
 #define CAIRN_ID_MAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef CAIRN_LOG_LIMIT_H
 #define CAIRN_LOG_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { LOG_LIMIT_PER_SECOND = 10 };

@@ -14,8 +14,6 @@
 #ifndef CAIRN_RETRY_H
 #define CAIRN_RETRY_H
 
-#include <stdbool.h>
-
 #include "prng.h"
 #include "status.h"
 

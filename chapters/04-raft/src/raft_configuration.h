@@ -21,7 +21,6 @@
 #ifndef CAIRN_RAFT_CONFIGURATION_H
 #define CAIRN_RAFT_CONFIGURATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

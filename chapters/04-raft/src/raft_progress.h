@@ -18,7 +18,6 @@
 #ifndef CAIRN_RAFT_PROGRESS_H
 #define CAIRN_RAFT_PROGRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,6 @@
 #ifndef CAIRN_LOG_HISTORY_H
 #define CAIRN_LOG_HISTORY_H
 
-#include <stdbool.h>
-
 #include "arena.h"
 #include "rollback.pb-c.h"
 

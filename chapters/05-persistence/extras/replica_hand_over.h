@@ -2,7 +2,6 @@
 #ifndef CAIRN_REPLICA_HAND_OVER_H
 #define CAIRN_REPLICA_HAND_OVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "status.h"

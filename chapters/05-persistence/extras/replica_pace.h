@@ -2,8 +2,6 @@
 #ifndef CAIRN_REPLICA_PACE_H
 #define CAIRN_REPLICA_PACE_H
 
-#include <stdbool.h>
-
 #include "prng.h"
 
 struct replica;

@@ -6,7 +6,6 @@
 #ifndef CAIRN_PAYLOAD_CACHE_H
 #define CAIRN_PAYLOAD_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "slice.h"

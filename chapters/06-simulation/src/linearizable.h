@@ -20,7 +20,6 @@
 #ifndef CAIRN_LINEARIZABLE_H
 #define CAIRN_LINEARIZABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef CAIRN_SERIALIZABLE_H
 #define CAIRN_SERIALIZABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #ifndef CAIRN_SHRINK_H
 #define CAIRN_SHRINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #ifndef CAIRN_OR_SET_H
 #define CAIRN_OR_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { OR_SET_REPLICAS = 3, OR_SET_ITEMS = 4 };

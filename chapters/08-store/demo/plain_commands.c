@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -197,8 +198,7 @@ static enum status evaluate_add(struct evaluation *evaluation, struct error *err
     enum status status = read_key(evaluation, &value, &found, error);
     if (status == STATUS_OK) {
         bool fits = (!found || parse_number(buf_slice(&value), &number)) &&
-                    parse_number(rpc_slice(request->value), &more) &&
-                    !__builtin_add_overflow(number, more, &sum);
+                    parse_number(rpc_slice(request->value), &more) && !ckd_add(&sum, number, more);
         evaluation->needs_barrier = !fits;
         if (!fits)
             status = error_set(error, STATUS_INVALID, "the value or the sum is not a valid int64");

@@ -4,8 +4,6 @@
 #ifndef CAIRN_STORE_EARLY_H
 #define CAIRN_STORE_EARLY_H
 
-#include <stdbool.h>
-
 struct store;
 
 /* While it is suspended, the store applies no batch early. No command waits because of that. */

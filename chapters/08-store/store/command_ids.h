@@ -6,7 +6,6 @@
 #ifndef CAIRN_COMMAND_IDS_H
 #define CAIRN_COMMAND_IDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A range is the 256 IDs from one of these values. */
@@ -82,7 +81,7 @@ enum { COMMAND_IDS(COMMAND_ID) };
 #undef COMMAND_ID
 
 #define COMMAND_RANGE(range, name, id)                                                             \
-    _Static_assert(((id) & ~0xff) == COMMANDS_##range, #name " is outside its range");
+    static_assert(((id) & ~0xff) == COMMANDS_##range, #name " is outside its range");
 COMMAND_IDS(COMMAND_RANGE)
 #undef COMMAND_RANGE
 

@@ -5,7 +5,6 @@
 #ifndef CAIRN_SHARDING_PLAY_H
 #define CAIRN_SHARDING_PLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 void play_clock(void);     /* three cores of the clock (clock_core.h) */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,7 +70,7 @@ bool duration_parse_ms(const char *text, uint64_t *out_ms) {
     uint64_t count = strtoull(text, &name, 10);
     if (*text < '0' || *text > '9' || errno != 0) return false;
     for (const struct unit *unit = units; unit < units + ARRAY_LEN(units); unit++)
-        if (strcmp(name, unit->name) == 0) return !__builtin_mul_overflow(count, unit->ms, out_ms);
+        if (strcmp(name, unit->name) == 0) return !ckd_mul(out_ms, count, unit->ms);
     return false;
 }
 

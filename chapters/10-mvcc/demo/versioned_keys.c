@@ -2,6 +2,7 @@
 #include "versioned_keys.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -162,8 +163,7 @@ enum status add_command(cas_function *cas, const struct slice *words, struct err
     do {
         int64_t number = 0, amount;
         if ((seen.found && !shell_parse_integer(seen.old_value, &number)) ||
-            !shell_parse_integer(words[2], &amount) ||
-            __builtin_add_overflow(number, amount, &number))
+            !shell_parse_integer(words[2], &amount) || ckd_add(&number, number, amount))
             return error_set(error, STATUS_INVALID, "the value or the sum is not a valid int64");
         sum = arena_printf(&shell.arena, "%" PRId64, number);
         TRY(cas(words[1], seen.old_value, slice_of_string(sum), &seen, error));

@@ -12,8 +12,6 @@
 #ifndef CAIRN_SQL_CORRECTIONS_H
 #define CAIRN_SQL_CORRECTIONS_H
 
-#include <stdbool.h>
-
 struct sql_expr;
 
 /* Each has the faults of those before it in this list, too. */

@@ -2,6 +2,8 @@
  *
  * A kernel computes in 64 bits and checks the range of the result's type, so that one kernel serves
  * all widths. Division truncates towards zero, as C's does. */
+#include <stdckdint.h>
+
 #include "sql_registry.h"
 
 static enum status division_by_zero(struct sql_error *error) {
@@ -31,13 +33,13 @@ static enum status division_by_zero(struct sql_error *error) {
         return STATUS_OK;                                                                          \
     }
 
-KERNEL(add, overflow = __builtin_add_overflow(a, b, &result))
-KERNEL(subtract, overflow = __builtin_sub_overflow(a, b, &result))
-KERNEL(multiply, overflow = __builtin_mul_overflow(a, b, &result))
+KERNEL(add, overflow = ckd_add(&result, a, b))
+KERNEL(subtract, overflow = ckd_sub(&result, a, b))
+KERNEL(multiply, overflow = ckd_mul(&result, a, b))
 KERNEL(divide, {
     if (b == 0) return division_by_zero(error);
     if (b == -1)
-        overflow = __builtin_sub_overflow((int64_t)0, a, &result);
+        overflow = ckd_sub(&result, (int64_t)0, a);
     else
         result = a / b;
 })
@@ -114,7 +116,7 @@ KERNEL(lcm, {
     uint64_t divisor = greatest_common_divisor(a, b);
     uint64_t product = 0;
     if (divisor != 0) {
-        overflow = __builtin_mul_overflow(magnitude(a) / divisor, magnitude(b), &product);
+        overflow = ckd_mul(&product, magnitude(a) / divisor, magnitude(b));
     }
     overflow = overflow || product > INT64_MAX;
     result = (int64_t)product;

@@ -1,6 +1,7 @@
 /* sql_functions_date_make.c - dates, times and intervals made of numbers: make_date and its kin;
  * intervals in other units. */
 #include <math.h>
+#include <stdckdint.h>
 
 #include "sql_datetime.h"
 #include "sql_registry.h"
@@ -86,8 +87,8 @@ SCALAR(make_timestamp) {
     TRY(make_day(args, &day, error));
     TRY(make_clock(args + 3, &time, error));
     if (arg_count == 7) TRY(find_zone(context, args[6].text, &room, &zone, error));
-    bool overflow = __builtin_mul_overflow(day, US_PER_DAY, &out->integer);
-    overflow |= __builtin_add_overflow(out->integer, time, &out->integer);
+    bool overflow = ckd_mul(&out->integer, day, US_PER_DAY);
+    overflow |= ckd_add(&out->integer, out->integer, time);
     if (overflow || !calendar_holds(out->integer))
         return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "timestamp out of range");
     if (out->type == SQL_TIMESTAMPTZ) out->integer = sql_from_local(zone, out->integer);
@@ -102,8 +103,7 @@ SCALAR(make_interval) {
         (struct sql_interval){args[4].integer * US_PER_HOUR + args[5].integer * US_PER_MINUTE,
                               (int32_t)days, (int32_t)months};
     bool valid = months == (int32_t)months && days == (int32_t)days && fabs(us) < 0x1p62;
-    if (valid && !__builtin_add_overflow(out->interval.us, (int64_t)us, &out->interval.us))
-        return STATUS_OK;
+    if (valid && !ckd_add(&out->interval.us, out->interval.us, (int64_t)us)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "interval out of range");
 }
 

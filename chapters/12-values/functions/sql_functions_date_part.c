@@ -3,6 +3,7 @@
  * A unit is a row of a table: of which types it is a part, its value, and what is left of a date
  * when all below it is cut off. */
 #include <math.h>
+#include <stdckdint.h>
 
 #include "sql_datetime.h"
 #include "sql_registry.h"
@@ -271,15 +272,15 @@ SCALAR(date_bin) {
                              "years");
     if (sql_is_infinite(args[2].type, args[2].integer))
         return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "origin out of range");
-    bool overflow = __builtin_mul_overflow(stride->days, US_PER_DAY, &length);
-    overflow |= __builtin_add_overflow(length, stride->us, &length);
-    overflow |= __builtin_sub_overflow(args[1].integer, args[2].integer, &since);
+    bool overflow = ckd_mul(&length, stride->days, US_PER_DAY);
+    overflow |= ckd_add(&length, length, stride->us);
+    overflow |= ckd_sub(&since, args[1].integer, args[2].integer);
     if (overflow)
         return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "interval out of range");
     if (length <= 0)
         return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW,
                              "stride must be greater than zero");
-    overflow = __builtin_sub_overflow(args[1].integer, floor_modulo(since, length), &out->integer);
+    overflow = ckd_sub(&out->integer, args[1].integer, floor_modulo(since, length));
     if (!overflow && calendar_holds(out->integer)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "timestamp out of range");
 }

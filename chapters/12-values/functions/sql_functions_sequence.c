@@ -1,11 +1,13 @@
 /* sql_functions_sequence.c - nextval, currval, lastval, setval. */
+#include <stdckdint.h>
+
 #include "sql_registry.h"
 #include "sql_sequence.h"
 
 bool sql_sequence_step(struct sql_sequence *sequence, int64_t *value) {
     int64_t next = sequence->last_value;
     bool up = sequence->increment > 0;
-    bool fits = !sequence->is_called || !__builtin_add_overflow(next, sequence->increment, &next);
+    bool fits = !sequence->is_called || !ckd_add(&next, next, sequence->increment);
     if (!fits || next > sequence->maximum || next < sequence->minimum) {
         if (!sequence->cycle) return false;
         next = up ? sequence->minimum : sequence->maximum;

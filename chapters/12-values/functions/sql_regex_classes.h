@@ -2,7 +2,6 @@
 #ifndef CAIRN_SQL_REGEX_CLASSES_H
 #define CAIRN_SQL_REGEX_CLASSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PCRE2_CODE_UNIT_WIDTH 8

@@ -1,5 +1,6 @@
 /* numeric_text.c - exact decimals to and from text, integers and doubles. */
 #include <math.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -208,20 +209,19 @@ enum status numeric_to_int64(const struct numeric *value, int64_t *out) {
     /* Built up below zero, because that side reaches one further. */
     int64_t result = 0;
     for (int32_t weight = value->weight; weight >= 0 && value->digit_count > 0; weight--) {
-        if (__builtin_mul_overflow(result, (int64_t)NUMERIC_BASE, &result) ||
-            __builtin_sub_overflow(result, (int64_t)numeric_digit_at(value, weight), &result)) {
+        if (ckd_mul(&result, result, (int64_t)NUMERIC_BASE) ||
+            ckd_sub(&result, result, (int64_t)numeric_digit_at(value, weight))) {
             return STATUS_TOO_LARGE;
         }
     }
-    if (numeric_digit_at(value, -1) >= NUMERIC_BASE / 2 &&
-        __builtin_sub_overflow(result, (int64_t)1, &result)) {
+    if (numeric_digit_at(value, -1) >= NUMERIC_BASE / 2 && ckd_sub(&result, result, (int64_t)1)) {
         return STATUS_TOO_LARGE;
     }
     if (value->sign == NUMERIC_NEGATIVE) {
         *out = result;
         return STATUS_OK;
     }
-    return __builtin_sub_overflow((int64_t)0, result, out) ? STATUS_TOO_LARGE : STATUS_OK;
+    return ckd_sub(out, (int64_t)0, result) ? STATUS_TOO_LARGE : STATUS_OK;
 }
 
 double numeric_approximate(const struct numeric *value) {

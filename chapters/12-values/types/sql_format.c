@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -192,10 +193,10 @@ static enum status parse_integer(const struct sql_input *input, struct slice tex
     bool overflow = false;
     for (size_t i = 0; i < rest.len; i++) {
         if (rest.data[i] < '0' || rest.data[i] > '9') return sql_syntax_error(type, text, error);
-        overflow |= __builtin_mul_overflow(value, (int64_t)10, &value);
-        overflow |= __builtin_sub_overflow(value, (int64_t)(rest.data[i] - '0'), &value);
+        overflow |= ckd_mul(&value, value, (int64_t)10);
+        overflow |= ckd_sub(&value, value, (int64_t)(rest.data[i] - '0'));
     }
-    if (!negative) overflow |= __builtin_sub_overflow((int64_t)0, value, &value);
+    if (!negative) overflow |= ckd_sub(&value, (int64_t)0, value);
     if (type == SQL_OID && value < 0 && value >= INT32_MIN) value = (uint32_t)value; /* wraps */
     out->integer = value;
     overflow |= !sql_type_holds(type, value);

@@ -4,6 +4,7 @@
  * month being 30 days there. A text that PostgreSQL reads differently, such as 1.02:03:04, is
  * marked as ambiguous and refused at the end. */
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -80,9 +81,8 @@ static enum outcome take_number(struct scan *scan, struct number *out) {
     out->whole = 0;
     out->fraction = 0;
     for (; is_digit(scan_peek(scan->rest)); scan->rest = slice_from(scan->rest, 1), any = true) {
-        overflow |= __builtin_mul_overflow(out->whole, (int64_t)10, &out->whole);
-        overflow |=
-            __builtin_add_overflow(out->whole, (int64_t)(scan_peek(scan->rest) - '0'), &out->whole);
+        overflow |= ckd_mul(&out->whole, out->whole, (int64_t)10);
+        overflow |= ckd_add(&out->whole, out->whole, (int64_t)(scan_peek(scan->rest) - '0'));
     }
     out->has_point = scan_peek(scan->rest) == '.';
     if (out->has_point) {
@@ -109,16 +109,16 @@ static enum outcome add(struct scan *scan, const struct number *number, const st
     int64_t months = sign * number->whole * unit->months;
     int64_t days = sign * number->whole * unit->days + (int64_t)part_days;
     int64_t us;
-    bool overflow = __builtin_mul_overflow(sign * number->whole, unit->us, &us);
+    bool overflow = ckd_mul(&us, sign * number->whole, unit->us);
     if (unit->months > 1) months += (int64_t)rint(fraction * unit->months);
     double part_us =
         (part_days - trunc(part_days)) * (double)US_PER_DAY + fraction * (double)unit->us;
     /* PostgreSQL drops the half day of '2:00 1.5 days'. */
     scan->ambiguous |= scan->has_time && part_us != 0;
-    overflow |= __builtin_add_overflow(us, round_us(part_us), &us);
-    if (overflow || __builtin_add_overflow(out->us, us, &out->us)) return FIELD_OVERFLOW;
-    overflow |= __builtin_add_overflow(out->months, months, &out->months);
-    overflow |= __builtin_add_overflow(out->days, days, &out->days);
+    overflow |= ckd_add(&us, us, round_us(part_us));
+    if (overflow || ckd_add(&out->us, out->us, us)) return FIELD_OVERFLOW;
+    overflow |= ckd_add(&out->months, out->months, months);
+    overflow |= ckd_add(&out->days, out->days, days);
     return overflow ? TOO_LARGE : GOOD;
 }
 

@@ -4,7 +4,6 @@
 #ifndef CAIRN_SQL_UNICODE_H
 #define CAIRN_SQL_UNICODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 uint32_t sql_unicode_lower(uint32_t code);

@@ -2,7 +2,6 @@
 #ifndef CAIRN_SQL_AST_KINDS_H
 #define CAIRN_SQL_AST_KINDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The enumerator, its struct sql_kind (sql_kinds.h), its words in command tags, and the word after

@@ -5,6 +5,8 @@
  * are. */
 #include "sql_lexer.h"
 
+#include <stdckdint.h>
+
 #include "scan.h"
 #include "sql_ast.h"
 #include "sql_expect.h"
@@ -228,8 +230,8 @@ static enum status lex_number(struct sql_lexer *lexer, struct sql_token *token,
     token->kind = integer ? TOKEN_INTEGER : TOKEN_NUMERIC;
     token->value = slice_of(lexer->text.data + begin, lexer->at - begin);
     for (size_t i = begin; integer && i < lexer->at; i++) {
-        if (__builtin_mul_overflow(token->integer, 10, &token->integer) ||
-            __builtin_add_overflow(token->integer, lexer->text.data[i] - '0', &token->integer)) {
+        if (ckd_mul(&token->integer, token->integer, 10) ||
+            ckd_add(&token->integer, token->integer, lexer->text.data[i] - '0')) {
             token->kind = TOKEN_NUMERIC;
             break;
         }

@@ -5,7 +5,6 @@
 #ifndef CAIRN_SQL_SWITCHES_H
 #define CAIRN_SQL_SWITCHES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SQL_SWITCHES(X)                                                                            \

@@ -5,7 +5,6 @@
 #ifndef CAIRN_SQL_PATH_H
 #define CAIRN_SQL_PATH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "sql_context.h"

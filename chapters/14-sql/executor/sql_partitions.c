@@ -3,7 +3,7 @@
 #include "sql_partitions.h"
 
 enum { LEVEL_BITS = 3, LEVELS_MAX = 10 };
-_Static_assert(1 << LEVEL_BITS == SQL_SPILL_WAYS, "the bits of a level choose a tape");
+static_assert(1 << LEVEL_BITS == SQL_SPILL_WAYS, "the bits of a level choose a tape");
 
 void sql_partitions_init(struct sql_partitions *parts, struct sql_node *node, enum sql_side side,
                          struct sql_expr *const *exprs, uint32_t expr_count, bool whole) {

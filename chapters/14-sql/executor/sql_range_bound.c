@@ -2,6 +2,7 @@
 #include "sql_range_bound.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #include "sql_datetime.h"
 #include "sql_registry.h"
@@ -23,7 +24,7 @@ static bool is_valid(const struct sql_datum *key, const struct sql_datum *offset
 
 static void move_integer(int64_t offset, bool minus, struct sql_range_bound *bound) {
     int64_t *value = &bound->value.integer;
-    bound->beyond = __builtin_add_overflow(*value, minus ? -offset : offset, value);
+    bound->beyond = ckd_add(value, *value, minus ? -offset : offset);
     if (bound->beyond) *value = minus ? INT64_MIN : INT64_MAX;
 }
 

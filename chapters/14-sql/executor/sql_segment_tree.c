@@ -3,7 +3,7 @@
 #include "sql_segment_tree.h"
 
 enum { FANOUT_BITS = 4, FANOUT = 1 << FANOUT_BITS, LEVELS = 7 };
-_Static_assert(SQL_BATCH_ROWS % FANOUT == 0, "sibling blocks lie in one chunk");
+static_assert(SQL_BATCH_ROWS % FANOUT == 0, "sibling blocks lie in one chunk");
 
 struct sql_segment_tree {
     struct sql_segment_source source;

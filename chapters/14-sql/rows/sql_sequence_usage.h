@@ -8,7 +8,6 @@
 #ifndef CAIRN_SQL_SEQUENCE_USAGE_H
 #define CAIRN_SQL_SEQUENCE_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sql_server;

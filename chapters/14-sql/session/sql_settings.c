@@ -125,7 +125,7 @@ static const struct setting settings[] = {
     {"xmloption", "content", .type = NULL},
     SQL_PLANNER_SETTINGS};
 
-_Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting");
+static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting");
 
 /* Those that programs know from PostgreSQL and we have not: "unrecognized" would mislead. */
 static const char left_out[] = " deadlock_timeout log_statement shared_buffers ";

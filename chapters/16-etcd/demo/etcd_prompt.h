@@ -2,8 +2,6 @@
 #ifndef CAIRN_ETCD_PROMPT_H
 #define CAIRN_ETCD_PROMPT_H
 
-#include <stdbool.h>
-
 /* Runs until `quit` or the end of the input. False if the address is not HOST:PORT. */
 bool etcd_prompt_run(const char *address);
 

@@ -17,7 +17,6 @@
 #ifndef CAIRN_ETCD_BACKLOG_H
 #define CAIRN_ETCD_BACKLOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The owner sets min_bytes and zeroes the rest. */

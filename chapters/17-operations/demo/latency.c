@@ -2,7 +2,6 @@
 #include "latency.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 static uint64_t earlier(uint64_t a, uint64_t b) { return a < b ? a : b; }
 

@@ -11,8 +11,8 @@
 #define LOOKUP_TIMEOUT_NS (5 * NS_PER_S)
 #define TURN_TIMEOUT_NS (5 * NS_PER_S)
 
-_Static_assert((int)SQL_VERIFIER_ITERATIONS_MAX <= SCRAM_ITERATIONS_MAX,
-               "stored verifiers must parse");
+static_assert((int)SQL_VERIFIER_ITERATIONS_MAX <= SCRAM_ITERATIONS_MAX,
+              "stored verifiers must parse");
 
 /* Writes can return old values and compare them, so the right to write includes reading. */
 static unsigned rights_of(const struct sql_login *role) {

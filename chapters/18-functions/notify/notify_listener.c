@@ -23,7 +23,7 @@ static bool has_room(const struct listener *listener, const struct notification 
 }
 
 static void add_pending(struct listener *listener, const struct notification *notification) {
-    _Static_assert(sizeof(struct queued_notification) + 2 <= NOTIFY_OVERHEAD_BYTES, "with NULs");
+    static_assert(sizeof(struct queued_notification) + 2 <= NOTIFY_OVERHEAD_BYTES, "with NULs");
     struct queued_notification *queued = budget_take(listener->memory, size_of(notification));
     *queued = (struct queued_notification){.notification = *notification};
     char *rest = stpcpy(queued->text, notification->channel) + 1;

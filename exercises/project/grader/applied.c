@@ -65,7 +65,7 @@ static void note_skipped(unsigned node, const struct applications *group, uint64
     }
 }
 
-static _Noreturn void fail_command(const struct applications *group, uint64_t index) {
+[[noreturn]] static void fail_command(const struct applications *group, uint64_t index) {
     const struct application *first = &group->by_index[index];
     const char *shift = "";
     for (uint64_t each = index > 8 ? index - 8 : 1; each < index + 8 && each < group->count; each++)

@@ -63,7 +63,7 @@ enum failure_kind {
 
 /* Adds a field to the failure that follows, such as a key or a transaction that it concerns. */
 void grader_blame(const char *name, const char *format, ...) PRINTF_LIKE(2, 3);
-_Noreturn void grader_fail(enum failure_kind kind, const char *topic, const char *format, ...)
+[[noreturn]] void grader_fail(enum failure_kind kind, const char *topic, const char *format, ...)
     PRINTF_LIKE(3, 4);
 /* For a failure whose topic is the key at fault. */
 #define grader_fail_on_key(kind, key, ...)                                                         \

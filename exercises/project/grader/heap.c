@@ -1,6 +1,7 @@
 /* heap.c - see heap.h. */
 #include "heap.h"
 
+#include <stdckdint.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -65,7 +66,7 @@ void *heap_realloc(void *memory, size_t size_bytes) {
 
 void *heap_reallocarray(void *memory, size_t count, size_t size_bytes) {
     size_t total_bytes;
-    if (__builtin_mul_overflow(count, size_bytes, &total_bytes)) return NULL;
+    if (ckd_mul(&total_bytes, count, size_bytes)) return NULL;
     return heap_realloc(memory, total_bytes);
 }
 

@@ -23,8 +23,8 @@ void invariants_trace_states(void);
 void invariants_blame_entry(unsigned node, uint64_t index);
 /* Ends the run. `step` is the step of the project that teaches the rule, such as "3.2", or "".
  * `node` has just broken it; 0 if that is unknown. */
-_Noreturn void invariants_fail(const char *step, unsigned node, const char *rule,
-                               const char *format, ...) PRINTF_LIKE(4, 5);
+[[noreturn]] void invariants_fail(const char *step, unsigned node, const char *rule,
+                                  const char *format, ...) PRINTF_LIKE(4, 5);
 
 /* applied.c: state machines. */
 

@@ -40,8 +40,8 @@ void logs_read(struct change *change) {
     }
 }
 
-static _Noreturn void fail_matching(const struct change *change, uint64_t index,
-                                    const struct version *known) {
+[[noreturn]] static void fail_matching(const struct change *change, uint64_t index,
+                                       const struct version *known) {
     const struct replica *replica = change->replica;
     bool follows_snapshot = index > 1 && index - 1 == replica->report.snapshot_index;
     const char *advice = "A follower must check the index and term of the preceding entry, and "

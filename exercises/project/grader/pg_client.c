@@ -58,7 +58,7 @@ void pg_send_query(struct pg_client *pg, const char *sql) {
     if (client->stream) pg_send(pg, 'Q', slice_of(sql, strlen(sql) + 1));
 }
 
-static _Noreturn void reject(const struct exchange *exchange, const char *problem) {
+[[noreturn]] static void reject(const struct exchange *exchange, const char *problem) {
     const struct client *client = exchange->pg->client;
     grader_fail(FAILURE_WRONG_REPLY, client->topic,
                 "Client %u sent %s to node %u, and %s. Message types received:%s.", client->id,
@@ -370,8 +370,8 @@ bool pg_reply_is_unknown(struct pg_reply reply) {
     return !reply.outcome || pg_reply_is(reply, "error 40003");
 }
 
-static _Noreturn void mismatch(const struct pg_client *pg, const char *sql, const char *got,
-                               const char *expected) {
+[[noreturn]] static void mismatch(const struct pg_client *pg, const char *sql, const char *got,
+                                  const char *expected) {
     grader_fail(FAILURE_WRONG_REPLY, pg->client->topic,
                 "Client %u sent %s to node %u and got %s; expected %s.", pg->client->id,
                 grader_quote(sql), pg->client->node, got, expected);

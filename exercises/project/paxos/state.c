@@ -2,6 +2,7 @@
 #include "state.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -68,7 +69,7 @@ static bool add_amount(struct cell *cell, const char *text) {
     long long sum = 0;
     if (!parse_integer(text, &amount)) return false;
     if (cell->text != NULL && !parse_integer(cell->text, &sum)) return false;
-    if (__builtin_add_overflow(sum, amount, &sum)) return false;
+    if (ckd_add(&sum, sum, amount)) return false;
     replace_text(cell, mem_printf("%lld", sum));
     return true;
 }

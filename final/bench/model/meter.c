@@ -26,7 +26,7 @@ static struct {
 
 /* With the linker's --wrap=name, other files call metered_name where they say name. */
 #define DIVERT(name)                                                                               \
-    __typeof__(name) metered_##name __asm__("__wrap_" #name), real_##name __asm__("__real_" #name)
+    typeof(name) metered_##name __asm__("__wrap_" #name), real_##name __asm__("__real_" #name)
 
 DIVERT(stream_sent);
 DIVERT(stream_received);

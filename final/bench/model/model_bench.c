@@ -46,7 +46,7 @@ static struct {
     uint64_t start_ns, start_counters[ARRAY_LEN(counter_names)]; /* of the measurement */
 } bench;
 
-static _Noreturn void fail(struct slice message) {
+[[noreturn]] static void fail(struct slice message) {
     fprintf(stderr, "model_bench: %.*s\n", (int)message.len, (const char *)message.data);
     exit(1);
 }

@@ -47,7 +47,7 @@ static void restore_directory(const char *dir) {
     restore_folder(folders.engine);
 }
 
-static _Noreturn void run_child(int pipe_fd, const char *const *dirs) {
+[[noreturn]] static void run_child(int pipe_fd, const char *const *dirs) {
     sigset_t all;
     char byte;
     sigfillset(&all);

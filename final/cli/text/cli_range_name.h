@@ -3,7 +3,6 @@
 #ifndef CAIRN_CLI_RANGE_NAME_H
 #define CAIRN_CLI_RANGE_NAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cli_range_text {

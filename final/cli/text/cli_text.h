@@ -2,7 +2,6 @@
 #ifndef CAIRN_CLI_TEXT_H
 #define CAIRN_CLI_TEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "status.h"

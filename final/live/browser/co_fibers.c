@@ -13,7 +13,7 @@ enum { UNWOUND_BYTES = 32 * 1024 };
 
 struct fiber_memory {
     emscripten_fiber_t fiber;
-    _Alignas(16) char unwound[UNWOUND_BYTES];
+    alignas(16) char unwound[UNWOUND_BYTES];
 };
 
 static struct fiber_memory loop;

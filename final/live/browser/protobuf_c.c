@@ -8,7 +8,6 @@
  * The format: https://protobuf.dev/programming-guides/encoding */
 #include <assert.h>
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "mem.h"

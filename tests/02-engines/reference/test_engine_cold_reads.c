@@ -183,7 +183,7 @@ EVERY_ENGINE(3, reads_with_a_partly_warm_cache_agree_with_the_model) {
 enum fault { FAULT_NONE, FAULT_BAD_BYTE, FAULT_BAD_SECTOR, FAULT_TRANSIENT };
 
 /* Per thread, so that compactions are unaffected. */
-static _Thread_local struct {
+static thread_local struct {
     enum fault kind;
     int countdown; /* of reads; the one at zero selects the faulty block */
     int fd;

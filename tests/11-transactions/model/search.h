@@ -7,7 +7,6 @@
 #ifndef CAIRN_MODEL_SEARCH_H
 #define CAIRN_MODEL_SEARCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,6 +1,7 @@
 /* test_flag_value.c - durations, sizes and hosts in flags. */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "cli_endpoints.h"
@@ -27,7 +28,7 @@ TEST("2.1", 0, a_duration_is_exact_or_refused_and_a_ttl_keeps_its_meaning) {
         uint64_t count = random_count(&prng), unit = prng_below(&prng, ARRAY_LEN(units)), ms, got;
         char text[40];
         (void)snprintf(text, sizeof text, "%" PRIu64 "%s", count, units[unit]);
-        bool is_valid = !__builtin_mul_overflow(count, unit_ms[unit], &ms) && unit_ms[unit] != 0 &&
+        bool is_valid = !ckd_mul(&ms, count, unit_ms[unit]) && unit_ms[unit] != 0 &&
                         ms % 1000 == 0 && ms / 1000 <= CLI_TTL_MAX_S;
         assert_int_equal(is_valid && unit != 0,
                          flag_parse_duration(text, 1000, false, CLI_TTL_MAX_S, &got));
@@ -50,7 +51,7 @@ TEST("2.1", 0, a_size_is_exact_or_refused) {
         uint64_t count = random_count(&prng), unit = prng_below(&prng, ARRAY_LEN(units));
         char text[40];
         (void)snprintf(text, sizeof text, "%" PRIu64 "%s", count, units[unit]);
-        bool is_valid = !__builtin_mul_overflow(count, bytes[unit], &expected) && expected > 0;
+        bool is_valid = !ckd_mul(&expected, count, bytes[unit]) && expected > 0;
         assert_int_equal(is_valid, flag_parse_size(text, &got));
         if (is_valid) assert(got == expected);
     }

@@ -58,7 +58,7 @@ static void limit_candidate(void) {
     alarm(SITTING_WALL_S);
 }
 
-static _Noreturn void sit(const struct script *script, uint64_t focus, FILE *film, FILE *said) {
+[[noreturn]] static void sit(const struct script *script, uint64_t focus, FILE *film, FILE *said) {
     static const int crashes[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
     for (size_t i = 0; i < ARRAY_LEN(crashes) && !harness_sanitized(); i++)
         signal(crashes[i], SIG_DFL);

@@ -32,7 +32,8 @@ enum promise {
 /* Ends the process, with the promise that was broken as its status. The film shows the Raft group
  * `focus`; 0: the one that holds the first row. If the transactions are not serializable, `cycle`
  * takes the film of serializable_film.h. */
-_Noreturn void sitting_play(const struct script *script, uint64_t focus, FILE *film, FILE *cycle);
+[[noreturn]] void sitting_play(const struct script *script, uint64_t focus, FILE *film,
+                               FILE *cycle);
 /* The film's last line. `group` is the one at fault, or 0. */
 void film_end(FILE *film, const struct script *script, enum promise broken, uint64_t group,
               const char *says);
@@ -87,8 +88,8 @@ struct sitting {
 };
 
 /* sitting.c */
-_Noreturn void sitting_fail(struct sitting *sitting, enum promise broken, uint64_t machine,
-                            uint64_t group, const char *format, ...) PRINTF_LIKE(5, 6);
+[[noreturn]] void sitting_fail(struct sitting *sitting, enum promise broken, uint64_t machine,
+                               uint64_t group, const char *format, ...) PRINTF_LIKE(5, 6);
 
 /* sitting_clients.c */
 /* False: all clients are busy. */

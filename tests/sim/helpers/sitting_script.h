@@ -5,7 +5,6 @@
 #ifndef CAIRN_SCRIPT_H
 #define CAIRN_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef CAIRN_SATURATION_H
 #define CAIRN_SATURATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct saturation_sample {

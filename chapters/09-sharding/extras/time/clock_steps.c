@@ -1,6 +1,7 @@
 /* clock_steps.c - period i lies between the steps i - 1 and i. */
 #include "clock_steps.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "codec.h"
@@ -14,7 +15,7 @@ static struct clock_step start_of(const struct clock_steps *steps, size_t period
 static uint64_t timestamp_in(struct clock_step start, uint64_t time_ns) {
     uint64_t passed_ns = time_ns > start.after_ns ? time_ns - start.after_ns : 0;
     uint64_t slowed_ns = 0;
-    if (__builtin_add_overflow(start.timestamp_ns, passed_ns - passed_ns / SLOWDOWN, &slowed_ns))
+    if (ckd_add(&slowed_ns, start.timestamp_ns, passed_ns - passed_ns / SLOWDOWN))
         return UINT64_MAX;
     return slowed_ns > time_ns ? slowed_ns : time_ns;
 }

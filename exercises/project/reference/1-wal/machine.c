@@ -1,6 +1,8 @@
 /* machine.c - executes single-key commands. An empty value stands for an absent key. */
 #include "machine.h"
 
+#include <stdckdint.h>
+
 #include "command.h"
 #if STAGE >= 2
 #include "dedup.h"
@@ -37,7 +39,7 @@ static const char *execute(struct machine *machine, struct arena *arena,
     if (command->kind == COMMAND_ADD) {
         int64_t sum = 0;
         if (*value && !text_to_integer(value, &sum)) return "ERROR the value is not an integer";
-        if (__builtin_add_overflow(sum, command->amount, &sum)) return "ERROR integer out of range";
+        if (ckd_add(&sum, sum, command->amount)) return "ERROR integer out of range";
         value = arena_printf(arena, "%" PRId64, sum);
         write_key(machine, command->key, value);
     }

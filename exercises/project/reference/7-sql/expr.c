@@ -1,6 +1,8 @@
 /* expr.c - two walks over an expression tree: one per statement, and one per row. */
 #include "expr.h"
 
+#include <stdckdint.h>
+
 #include "text.h"
 
 static enum status bind_column(struct expr *expr, const struct scope *scope, struct error *error) {
@@ -89,9 +91,9 @@ enum status expr_eval(const struct expr *expr, const struct scope *scope, struct
     bool overflow = false;
     *out = (struct value){0};
     if (expr->kind == EXPR_ADD)
-        overflow = __builtin_add_overflow(a.integer, b.integer, &out->integer);
+        overflow = ckd_add(&out->integer, a.integer, b.integer);
     else if (expr->kind == EXPR_SUBTRACT)
-        overflow = __builtin_sub_overflow(a.integer, b.integer, &out->integer);
+        overflow = ckd_sub(&out->integer, a.integer, b.integer);
     else
         out->integer = holds(expr->kind, a, b);
     return overflow ? error_set(error, STATUS_INVALID, "integer out of range") : STATUS_OK;
