@@ -11,6 +11,8 @@
 #include "harness.h"
 #include "mem.h"
 
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* semaphores, on macOS */
+
 /* ThreadSanitizer's annotations, which have no header. */
 void happens_before(const char *file, int line, void *tag) __asm__("AnnotateHappensBefore");
 void happens_after(const char *file, int line, void *tag) __asm__("AnnotateHappensAfter");

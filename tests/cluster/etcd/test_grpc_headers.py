@@ -5,15 +5,22 @@ from pathlib import Path
 from cairntest.check import equal, test
 from cairntest.processes import Cluster, run_program, until
 
+CURL_STREAM_ERROR = 92
+
 
 def put(node, content_type="application/grpc", timeout="60S"):
     """The call's gRPC status, or the HTTP status if it has none."""
+    def status():
+        code, text = run_program(["curl", "-qsi", "--http2-prior-knowledge", "--data-binary", f"@{request}",
+                                  f"-Hgrpc-timeout:{timeout}", f"-Hcontent-type:{content_type}",
+                                  f"http://127.0.0.1:{node.port}/etcdserverpb.KV/Put"])
+        # curl 7.88 can discard a response that ends the stream before the request's body is sent.
+        assert code in (0, CURL_STREAM_ERROR), f"curl exited with {code}"
+        return re.search(r"grpc-status: (\d+)", text) or re.search(r"HTTP/2 (\d+)", text)
+
     request = Path(node.cluster.directory, "request")
     request.write_bytes(b"\0\0\0\0\3\x0a\1k")
-    _, text = run_program(["curl", "-qsi", "--http2-prior-knowledge", "--data-binary", f"@{request}",
-                           f"-Hgrpc-timeout:{timeout}", f"-Hcontent-type:{content_type}",
-                           f"http://127.0.0.1:{node.port}/etcdserverpb.KV/Put"])
-    return int((re.search(r"grpc-status: (\d+)", text) or re.search(r"HTTP/2 (\d+)", text))[1])
+    return int(until("curl shows a response", status)[1])
 
 
 @test

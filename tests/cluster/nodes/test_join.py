@@ -59,7 +59,7 @@ def a_node_that_has_joined_serves_and_tells_of_the_whole_cluster():
         only_it = [f"--port={newcomer.port}", "--nodes=1"]
         within(run_program([CAIRN, "status", *only_it])[1], "3 of 3 nodes up")
         code, text = run_program([CAIRN, "range", "list", *only_it])
-        equal((0, 2), (code, text.count("/s |")), text)
+        equal((0, 3), (code, text.count("/s |")), text)
 
 
 @test
