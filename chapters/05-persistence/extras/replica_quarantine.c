@@ -37,14 +37,14 @@ void replica_force_leader(struct replica *replica, uint64_t node) {
 
 /* A state machine leads at most once in a term: entries of its first leadership might still be
  * unapplied, and it has dropped their latches. */
-bool replica_may_serve(const struct replica *replica) {
+static bool may_serve(const struct replica *replica) {
     bool has_stepped_down =
         !replica->leads && replica->leads_term == raft_status(replica->raft).term;
     return !has_stepped_down && !replica_is_quarantined(replica, replica->set->options.node_id);
 }
 
 bool replica_serves_or_transfers(struct replica *replica) {
-    if (replica_may_serve(replica)) return true;
+    if (may_serve(replica)) return true;
     struct raft_status status = raft_status(replica->raft);
     if (status.heir != 0) return false;
     uint64_t heir = replica_next_heir(replica, replica->quarantine.transfers++);

@@ -31,9 +31,7 @@ void replica_force_leader(struct replica *replica, uint64_t node);
 
 /* ---- for the replica set --------------------------------------------------------------------- */
 
-/* Whether this replica may use its data as the leader of the current term. */
-bool replica_may_serve(const struct replica *replica);
-/* For a Raft leader. Returns replica_may_serve, and starts a transfer if that is false. */
+/* For a Raft leader: whether it may use its data in this term. If not, it starts a transfer. */
 bool replica_serves_or_transfers(struct replica *replica);
 
 #endif

@@ -187,7 +187,7 @@ void replica_snapshot_send(struct replica *replica, uint64_t to) {
     uint64_t recipient = recipient_on(replica, to);
     bool is_ahead_of_engine = replica->wakes_first && replica->set->batch_pending;
     if (recipient == 0 || replica->fate == REPLICA_DOOMED || is_ahead_of_engine ||
-        !replica_may_serve(replica) ||
+        replica_is_quarantined(replica, replica->set->options.node_id) ||
         replica->set->snapshots_out == SENDERS_MAX) { /* the core asks again after a heartbeat */
         struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT, .node = to};
         if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
