@@ -74,6 +74,7 @@ static enum outcome copy_file(struct prompt *prompt, const struct cli_statement 
                               const char *name, bool is_program, bool is_from) {
     struct prompt_copy copy = {.is_program = is_program};
     (void)fflush(stdout);
+    /* NOLINTNEXTLINE(bugprone-command-processor): PROGRAM is a command for the shell */
     copy.file.file = is_program ? popen(name, is_from ? "r" : "w")
                                 : prompt_open(prompt, name, is_from ? "re" : "ae");
     if (copy.file.file == NULL) {

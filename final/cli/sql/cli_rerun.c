@@ -20,6 +20,7 @@ static enum outcome edit_file(struct prompt *prompt, struct cli_statement *state
     struct stat before = {0}, after = {0};
     (void)stat(path, &before);
     (void)setenv("CAIRN_EDITED", path, 1); /* so that the shell does not interpret the name */
+    /* NOLINTNEXTLINE(bugprone-command-processor): $EDITOR may have arguments */
     if (system("exec ${PSQL_EDITOR:-${EDITOR:-${VISUAL:-vi}}} \"$CAIRN_EDITED\"") != 0) {
         prompt_report(prompt, "the editor has failed, so nothing is run; $EDITOR chooses another");
         return FAILED;
