@@ -111,7 +111,7 @@ enum status bind_record_fields(struct binder *binder, const struct bound_record 
     select->output_count = 0;
     for (uint32_t i = 0; i < record->field_count; i++) {
         const struct bound_column *field = &record->fields[i];
-        struct sql_expr *args[] = {sql_expr_copy(binder->arena, outputs[0].expr),
+        struct sql_expr *args[] = {sql_build_copy(build, outputs[0].expr),
                                    sql_build_string(build, slice_of_string(field->name), 0),
                                    sql_build_const(build, sql_datum_null(field->type.type), 0)};
         struct sql_expr *value;

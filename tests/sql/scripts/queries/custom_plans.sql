@@ -86,6 +86,14 @@ PREPARE nested(int) AS
 EXECUTE nested(1);
 SET plan_cache_mode = force_custom_plan;
 
+-- The binder copies a call for each of its fields. The copies still match the grouping key.
+CREATE FUNCTION pair(i int, OUT x int, OUT y int) IMMUTABLE LANGUAGE sql AS 'SELECT i, i + 1';
+PREPARE fields(int) AS SELECT (pair(a + $1)).*, count(*) FROM t GROUP BY a + $1 ORDER BY 1;
+EXECUTE fields(1);
+EXECUTE fields(NULL);
+PREPARE members(text) AS SELECT (json_each_text(($1 || a || '}')::json)).value FROM t GROUP BY $1 || a ORDER BY 1;
+EXECUTE members('{"a":');
+
 -- A literal keeps the meaning that it had when the statement was prepared.
 PREPARE since(int) AS SELECT min(id) FROM t WHERE at >= '2012-01-02 00:00' AND id > $1;
 SET TIME ZONE 'Asia/Tokyo';
