@@ -32,6 +32,7 @@ static const struct rule {
      "column constraint database domain function index materialized role schema sequence table "
      "temporary trigger type unique user view",
      ""},
+    {"add", NO_NAMES, "check column constraint foreign primary unique value", ""},
     {"insert", NO_NAMES, "into", ""},
     {"delete", NO_NAMES, "from", ""},
     {"order group", NO_NAMES, "by", ""},
@@ -49,7 +50,8 @@ static const struct rule {
     {"database \\c \\connect \\l", DATABASES, "", ""},
     {"show reset", SETTINGS, "", ""},
     {"\\x \\timing", NO_NAMES, "auto off on", ""},
-    {"on", COLUMNS, "conflict", "rm"},
+    {"on", RELATIONS, "conflict", "rvm"},
+    {"join-on", COLUMNS, "conflict", "rm"},
     {"select distinct where having and or not by set returning column ( , = < >", COLUMNS, "", ""},
     {NULL, COLUMNS,
      "add alter and desc drop from group having join left limit order rename returning set "
@@ -87,6 +89,12 @@ static bool is_listed(struct slice word, const char *list) {
         len = strcspn(list, " ");
         if (len == word.len && strncasecmp(list, (const char *)word.data, len) == 0) return true;
     }
+    return false;
+}
+
+static bool has_word(struct slice text, const char *word) {
+    while (text.len > 0)
+        if (is_listed(take_last_token(&text), word)) return true;
     return false;
 }
 
@@ -254,6 +262,8 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
     struct slice previous = take_last_token(&before);
     if (is_listed(previous, "set") && scan_blanks(before).len == 0) /* not UPDATE's */
         previous = SLICE_LITERAL("show");
+    if (is_listed(previous, "on") && has_word(before, "join")) /* not GRANT's, or an index's */
+        previous = SLICE_LITERAL("join-on");
     const struct rule *rule = rules;
     while (rule->after != NULL && previous.len > 0 && !is_listed(previous, rule->after))
         rule++;
