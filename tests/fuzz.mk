@@ -17,6 +17,10 @@ FUZZED.text           := chapters/12-values/types/*.c chapters/12-values/numeric
 MAX_LEN.text          := 128
 FUZZED.statement      := chapters/13-queries/reader/cli_statement.c
 MAX_LEN.statement     := 256
+FUZZED.arguments      := chapters/13-queries/reader/*.c
+MAX_LEN.arguments     := 256
+SEEDS.arguments        = grep -o '\\copy [^"]*' tests/prompts/commands | cut -c7- | \
+                         awk -v dir=$$corpus '{ printf "%s", $$0 >(dir "/seed" NR); close(dir "/seed" NR) }'
 FUZZED.transport      := $(patsubst %,chapters/16-etcd/transport/%.c,\
                            base64 grpc_wire proto_json http_request rest_request)
 MAX_LEN.transport     := 2048

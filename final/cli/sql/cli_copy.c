@@ -1,55 +1,8 @@
 /* cli_copy.c - \copy: COPY FROM STDIN or TO STDOUT, with a file or a program of the client. */
 #include <errno.h>
-#include <strings.h>
 
+#include "cli_arguments.h"
 #include "cli_prompt_internal.h"
-#include "scan.h"
-
-static bool is_name_byte(uint8_t c) {
-    return is_letter(c) || is_digit(c) || c == '_' || c == '$' || c >= 0x80;
-}
-
-static bool take_keyword(struct slice *rest, const char *keyword) {
-    size_t len = strlen(keyword);
-    if (rest->len < len || strncasecmp((const char *)rest->data, keyword, len) != 0) return false;
-    uint8_t next = scan_peek(slice_from(*rest, len));
-    if (next != 0 && !is_blank(next) && strchr("';(", next) == NULL) return false;
-    *rest = scan_blanks(slice_from(*rest, len));
-    return true;
-}
-
-/* Takes the table or query, and the FROM or TO after it. Empty if there is no such keyword outside
- * quotes and parentheses. */
-static struct slice take_subject(struct slice *rest, bool *is_from) {
-    struct cli_statement scanner = {0};
-    struct slice subject = SLICE_EMPTY, text = *rest;
-    for (size_t at = 1, scanned = 0; at < text.len && subject.len == 0; at++) {
-        *rest = slice_from(text, at);
-        if (is_name_byte(text.data[at - 1]) || text.data[at - 1] == '.') continue;
-        *is_from = take_keyword(rest, "from");
-        if (!*is_from && !take_keyword(rest, "to")) continue;
-        (void)cli_statement_add_line(&scanner, slice_of(text.data + scanned, at - scanned));
-        scanned = at;
-        if (cli_statement_prompt_mark(&scanner) == '-') subject = slice_of(text.data, at);
-    }
-    cli_statement_reset(&scanner);
-    return subject;
-}
-
-/* A file's name or a command, bare or quoted. False if it is empty, or its quote is not closed. */
-static bool take_name(struct slice *rest, struct buf *name) {
-    uint8_t quote = scan_take(rest, '\'') ? '\'' : scan_take(rest, '"') ? '"' : 0;
-    for (uint8_t c; (c = scan_peek(*rest)) != 0 && (quote != 0 || (!is_blank(c) && c != ';'));) {
-        *rest = slice_from(*rest, 1);
-        if (c == quote && !scan_take(rest, quote)) {
-            quote = 0;
-            break;
-        }
-        buf_append_byte(name, c);
-    }
-    buf_append_byte(name, '\0');
-    return quote == 0 && name->len > 1;
-}
 
 /* False if data may be missing. */
 static bool close_file(struct prompt_copy *copy) {
@@ -93,31 +46,28 @@ static enum outcome copy_file(struct prompt *prompt, const struct cli_statement 
     return succeeded ? OBEYED : FAILED;
 }
 
-enum outcome prompt_copy(struct prompt *prompt, struct slice arguments) {
+static enum outcome run_copy(struct prompt *prompt, const struct cli_copy_command *command) {
+    if (command->place == CLI_COPY_STDIN && prompt->input.file != stdin) return UNKNOWN;
     struct cli_statement statement = {.escapes_in_all_strings = prompt->escapes_in_all_strings};
-    struct buf name = BUF_INIT, sql = BUF_INIT;
+    (void)cli_statement_add_line(&statement, buf_slice(&command->sql));
+    enum outcome outcome;
+    if (command->place == CLI_COPY_FILE || command->place == CLI_COPY_PROGRAM)
+        outcome = copy_file(prompt, &statement, (const char *)command->name.data,
+                            command->place == CLI_COPY_PROGRAM, command->is_from);
+    else
+        outcome = prompt_run_whole(prompt, &statement, buf_slice(&command->sql)) ? OBEYED : FAILED;
+    cli_statement_reset(&statement);
+    return outcome;
+}
+
+enum outcome prompt_copy(struct prompt *prompt, struct slice arguments) {
+    struct cli_copy_command command = {0};
     enum outcome outcome = REFUSED;
-    bool is_from = false;
-    struct slice subject = take_subject(&arguments, &is_from);
-    bool is_inline = take_keyword(&arguments, "pstdin");
-    if (is_inline && prompt->input.file != stdin) return UNKNOWN;
-    is_inline = is_inline || take_keyword(&arguments, "stdin") ||
-                take_keyword(&arguments, "stdout") || take_keyword(&arguments, "pstdout");
-    bool is_program = !is_inline && take_keyword(&arguments, "program");
-    if (subject.len > 0 && (is_inline || take_name(&arguments, &name))) {
-        buf_printf(&sql, "COPY %.*s%s %.*s", (int)subject.len, subject.data,
-                   is_from ? "FROM STDIN" : "TO STDOUT", (int)arguments.len, arguments.data);
-        (void)cli_statement_add_line(&statement, buf_slice(&sql));
-        if (is_inline)
-            outcome = prompt_run_whole(prompt, &statement, buf_slice(&sql)) ? OBEYED : FAILED;
-        else
-            outcome = copy_file(prompt, &statement, (char *)name.data, is_program, is_from);
-    } else {
+    if (cli_parse_copy(arguments, &command))
+        outcome = run_copy(prompt, &command);
+    else
         prompt_report(prompt, "expected \\copy TABLE FROM 'FILE' [OPTIONS], or \\copy TABLE TO "
                               "'FILE' [OPTIONS] with a table or a query in parentheses");
-    }
-    cli_statement_reset(&statement);
-    buf_deinit(&name);
-    buf_deinit(&sql);
+    cli_copy_command_deinit(&command);
     return outcome;
 }

@@ -1,9 +1,7 @@
 /* cli_describe.c - \d and the listings, as queries of pg_catalog. */
-#include <ctype.h>
-
+#include "cli_arguments.h"
 #include "cli_prompt_internal.h"
 #include "mem.h"
-#include "scan.h"
 
 /* ---- listings -------------------------------------------------------------------------------- */
 
@@ -78,34 +76,13 @@ void prompt_append_literal(struct buf *sql, struct slice text) {
     buf_append_byte(sql, '\'');
 }
 
-/* Takes one of psql's patterns up to its next dot, as a regular expression. Outside double quotes,
- * * and ? are wildcards, and letters are folded to lower case. Returns whether a dot follows. */
-static bool take_regex(struct slice *pattern, struct buf *regex) {
-    bool is_quoted = false;
-    buf_clear(regex);
-    buf_append_string(regex, "^(");
-    for (uint8_t c; (c = scan_peek(*pattern)) != 0 && (c != '.' || is_quoted);) {
-        *pattern = slice_from(*pattern, 1);
-        if (c == '"' && !(is_quoted && scan_take(pattern, '"'))) {
-            is_quoted = !is_quoted;
-        } else if ((c == '*' || c == '?') && !is_quoted) {
-            buf_append_string(regex, c == '*' ? ".*" : ".");
-        } else {
-            if (strchr(is_quoted ? "|*+?()[]{}.^$\\" : "$", c)) buf_append_byte(regex, '\\');
-            buf_append_byte(regex, is_quoted || c >= 0x80 ? c : (uint8_t)tolower(c));
-        }
-    }
-    buf_append_string(regex, regex->len > 2 ? ")$" : ")");
-    return scan_take(pattern, '.');
-}
-
 /* Appends the query from FROM on. False, after a message, if the pattern has too many parts. */
 static bool append_source(struct prompt *prompt, struct buf *sql, const struct listing *listing,
                           struct slice pattern, bool with_system) {
     const char *const parts[] = {listing->name, "nspname", "current_database()"};
     struct buf regex = BUF_INIT;
     size_t dots = 0;
-    for (struct slice rest = pattern; take_regex(&rest, &regex);)
+    for (struct slice rest = pattern; cli_take_pattern(&rest, &regex);)
         dots++;
     bool is_valid = dots < (listing->is_visible != NULL ? ARRAY_LEN(parts) : 1);
     if (!is_valid) prompt_report(prompt, "too many dots in %.*s", (int)pattern.len, pattern.data);
@@ -113,7 +90,7 @@ static bool append_source(struct prompt *prompt, struct buf *sql, const struct l
     if (pattern.len == 0 && !with_system) buf_printf(sql, " AND NOT %s", listing->is_system);
     if (dots == 0 && listing->is_visible != NULL) buf_printf(sql, " AND %s", listing->is_visible);
     for (size_t i = 0; is_valid && i <= dots; i++) {
-        (void)take_regex(&pattern, &regex);
+        (void)cli_take_pattern(&pattern, &regex);
         buf_printf(sql, " AND %s ~ ", parts[dots - i]);
         prompt_append_literal(sql, buf_slice(&regex));
     }
