@@ -15,6 +15,7 @@
 #include "sql_statement_table.h"
 
 /* Running statements inside another. */
+#include "sql_custom_plan.h"
 #include "sql_modes.h"
 #include "sql_prepare.h"
 #include "sql_savepoint.h"

@@ -6,7 +6,6 @@
 #include "routine_statements.h"
 #include "sql_ast_access.h"
 #include "sql_catalog_store.h"
-#include "sql_custom_plan.h"
 #include "sql_database.h"
 #include "sql_dml.h"
 #include "sql_inner.h"
