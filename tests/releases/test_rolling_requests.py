@@ -101,7 +101,8 @@ def failures(cluster: Cluster, name: str, action: Callable[[Clients], object]) -
         clients.await_progress()
         action(clients)
         clients.await_progress()
-    say(f"{name}: {sum(clients.done[:WRITERS])} bookings, {clients.done[WRITERS]} index builds, {len(clients.errors)} failed")
+    *bookings, builds = clients.done
+    say(f"{name}: {sum(bookings)} bookings, {builds} index builds, {len(clients.errors)} failed")
     for error, count in collections.Counter(clients.errors).items():
         say(f"  {count} x {error}")
     return clients.errors
