@@ -8,7 +8,7 @@
 
 void cairn_node_set_draining(struct cairn_node *node, bool is_draining) {
     if (node->is_draining == is_draining || (node->is_stopping && !is_draining)) return;
-    node->is_draining = is_draining;
+    node->is_draining = node->range_service.is_draining = is_draining;
     pg_server_set_draining(node->pg, is_draining);
     log_info(env_log(node->env), "node", "%s sessions=%zu",
              is_draining ? "draining SQL clients" : "accepting SQL clients again",

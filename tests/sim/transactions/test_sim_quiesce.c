@@ -1,4 +1,4 @@
-/* A forced transfer of leadership lets the row locks run out first (store_quiesce.h). */
+/* A forced transfer, and one from a draining node, let the row locks run out (store_quiesce.h). */
 #include "cairn_node_internal.h"
 #include "harness.h"
 #include "mem.h"
@@ -16,8 +16,8 @@ static void run(struct sim_client *client, const char *sql) {
         fail_msg("%s: SQLSTATE %s", sql, client->sqlstate);
 }
 
-/* The transfer is requested while `holder` has locked row 1. Row 9 lies in another range. */
-static void begin(void) {
+/* `holder` locks row 1. Row 9 lies in another range. */
+static void lock_row(void) {
     sim_cluster_prepare(&cluster, &(struct sim_options){.seed = 1}, 3);
     for (uint64_t node = 1; node <= 3; node++)
         cluster.options[node].leaders_apart = true;
@@ -33,13 +33,21 @@ static void begin(void) {
     heir = leader % 3 + 1;
     run(&holder, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n + 1 WHERE id = 1");
     run(&latecomer, "BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t");
+}
+
+static enum status request_transfer(bool force) {
     Cairn__RangeTransfer transfer = CAIRN__RANGE_TRANSFER__INIT;
     transfer.range = CAIRN_TABLES_RANGE;
     transfer.node_id = heir;
-    transfer.force = true;
+    transfer.force = force;
     struct cairn_node *node = sim_node(cluster.sim, leader);
     struct error error;
-    assert_ok(range_service_transfer(&node->range_service, &transfer, &error), &error);
+    return range_service_transfer(&node->range_service, &transfer, &error);
+}
+
+static void begin(void) {
+    lock_row();
+    assert_status(STATUS_OK, request_transfer(true));
 }
 
 static void end(void) {
@@ -95,5 +103,24 @@ TEST("1", 0, a_holder_that_stays_delays_the_transfer_by_a_second) {
     begin();
     run(&latecomer, "UPDATE t SET n = n + 1 WHERE id = 2");
     assert_int_equal(heir, sim_cluster_leader(&cluster));
+    end();
+}
+
+/* A busy range is never free of locks, so the placer's attempts would all fail until it forces. */
+TEST("1", 0, a_draining_node_transfers_without_force_once_its_holders_end_in_time) {
+    lock_row();
+    cairn_node_set_draining(sim_node(cluster.sim, leader), true);
+    assert_status(STATUS_BUSY, request_transfer(false));
+    sim_run(cluster.sim, 2 * STORE_QUIESCE_LIMIT_NS);
+    assert_int_equal(leader, sim_cluster_leader(&cluster));
+    assert_status(STATUS_BUSY, request_transfer(false));
+    sim_client_start(&latecomer, leader, "UPDATE t SET n = n + 1 WHERE id = 2", LIMIT_NS);
+    sim_run(cluster.sim, 300 * NS_PER_MS);
+    assert_int_equal(SIM_RUNNING, sim_client_look(&latecomer));
+    run(&holder, "COMMIT");
+    sim_run(cluster.sim, 400 * NS_PER_MS);
+    assert_int_equal(heir, sim_cluster_leader(&cluster));
+    assert_int_equal(SIM_OK, sim_client_look(&latecomer));
+    run(&latecomer, "COMMIT");
     end();
 }

@@ -34,6 +34,9 @@ struct range_service {
     bool (*is_unready)(const void *arg); /* for the reports; may be NULL */
     void *arg;
     const struct partial_partition *links; /* for the reports; may be NULL */
+    /* The owner sets it while the node drains. A transfer that is refused because of row locks
+     * then still happens, if they run out in time (range_offer). */
+    bool is_draining;
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
 /* METHOD_RANGE_TRANSFER, for a caller on this node. */
