@@ -53,7 +53,7 @@ SEEDS.search           = grep -o "'[^']*'" tests/sql/scripts/values/text_search.
 fuzz_seconds := $(if $(filter command,$(origin SECONDS)),$(SECONDS),60)
 fuzz_length  := $(if $(filter 0,$(fuzz_seconds)),-runs=0,-max_total_time=$(fuzz_seconds))
 # Without a run, optimizing is not worth its time.
-FUZZ_CC := clang -std=c23 -D_GNU_SOURCE -DCAIRN_LIBFUZZER -pthread -w \
+FUZZ_CC := `command -v clang-22 || echo clang` -std=c23 -D_GNU_SOURCE -DCAIRN_LIBFUZZER -pthread -w \
            -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all \
            $(if $(filter 0,$(fuzz_seconds)),-O0,-O1 -g)
 

@@ -77,7 +77,7 @@ verdicts:
 ## test | make soak | run the long campaigns, which take hours (CH=sim: those of one folder; MINUTES=60: sized to fit)
 TOOLS.soak = $(wildcard exercises/tool/merge-deps) \
              $(call deps_of,$(call job_dirs,$(call job_files,$(picked_dirs)),soak),breadth soak) \
-             $(if $(filter tests/site/jobs,$(picked_jobs)),exercises/tool/deps final/live/deps)
+             $(if $(filter tests/site/jobs,$(picked_jobs)),exercises/tool/deps)
 soak: $(picked_suites) $(tested_programs)
 	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000}; CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
 	$(RUN_TESTS) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --tiers=soak $(call job_files,$(picked_dirs))

@@ -15,12 +15,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
     container:
-      image: debian:bookworm
+      image: gcc:16-trixie
       # The tests mount small file systems, create network namespaces and run gdb.
       options: --privileged --init
     steps:
-      - name: Install git
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
@@ -35,17 +36,20 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {system: ubuntu-latest, make: make}
+          - {system: ubuntu-latest, container: 'gcc:16-trixie', make: make}
           - {system: macos-latest, make: gmake}
     runs-on: ${{ matrix.system }}
+    container: ${{ matrix.container }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - name: Install GNU make
+      - name: Install GNU make and Clang
         if: runner.os == 'macOS'
-        run: brew install make
+        run: |
+          brew install make llvm
+          echo "CC=$(brew --prefix llvm)/bin/clang" >>"$GITHUB_ENV"
       - name: Warm up
         run: ${{ matrix.make }} warmup
       - name: Run a query

@@ -17,10 +17,11 @@ jobs:
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 45
-    container: debian:bookworm
+    container: gcc:16-trixie
     steps:
-      - name: Install git and make
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
+      - uses: mamba-org/setup-micromamba@v2 # for Emscripten
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - uses: actions/checkout@v4
       - name: Build the site
         run: |

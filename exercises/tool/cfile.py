@@ -3,6 +3,7 @@ import functools
 import re
 
 NOISE = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\''
+                   r"|\b\d\w*(?:'\w+)+"  # a number with digit separators, whose quotes begin no literal
                    r"|^[ \t]*#(?:\\\n|[^\n])*", re.S | re.M)
 
 
@@ -20,7 +21,7 @@ class Function:
 
     @property
     def is_static(self):
-        return self.signature.startswith("static")
+        return re.match(r"(\[\[.*?\]\]\s*)*static", self.signature) is not None
 
     @property
     def is_stub(self):
@@ -114,7 +115,7 @@ def check_replaceable(text, name, where):
             depth = -1
             break
         depth += (directive == "if") - (directive == "endif")
-    if not re.fullmatch(r"(__attribute__\s*\(\(.*?\)\)|[\w \t*]|\n(?!\s*\n))*", head, re.A):
+    if not re.fullmatch(r"(__attribute__\s*\(\(.*?\)\)|\[\[.*?\]\]|[\w \t*]|\n(?!\s*\n))*", head, re.A):
         problem = f"it is not clear where {name} begins; is a semicolon missing?"
     elif depth != 0:
         problem = f"a conditional begins or ends outside {name}."

@@ -1,15 +1,17 @@
 # Build from the repository's root: docker build -f final/deploy/Dockerfile -t cairn .
-FROM debian:bookworm AS build
+# Both stages need the same release of Debian.
+FROM gcc:16-trixie AS build
 RUN apt-get update && apt-get install -y --no-install-recommends make
 WORKDIR /src
 COPY . .
 RUN make package
 
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 COPY --from=build /src/build/cairn_*.deb /tmp/
 # New volumes inherit the owner of these directories. Prometheus's image has the same user ID,
 # so it can read the key that compose.yaml creates for it.
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/cairn_*.deb \
+    && cairnd --version \
     && rm -rf /tmp/cairn_*.deb /var/lib/apt/lists/* \
     && install -d -m 700 -o 65534 -g 65534 /var/lib/cairn /certs/admin /certs/node /certs/monitor
 USER 65534:65534

@@ -19,11 +19,13 @@ LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
 comma       := ,
 space       := $(subst ,, )
-COMPILE_LIVE = emcc -std=c23 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w \
+EMSCRIPTEN  := $(CURDIR)/build/emscripten
+EMCC        := PATH="$(EMSCRIPTEN)/bin:$$PATH" emcc
+COMPILE_LIVE = $(EMCC) -std=c23 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w \
                $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include
-LINK_LIVE    = NODE_PATH=/usr/share/nodejs emcc -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
+LINK_LIVE    = $(EMCC) -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
                -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node \
-               -s INITIAL_MEMORY=33554432 -s TOTAL_STACK=1048576 \
+               -s INITIAL_MEMORY=33554432 -s STACK_SIZE=1048576 \
                -s EXPORTED_FUNCTIONS=$(subst $(space),$(comma),$(LIVE_CALLS)) \
                -s EXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8
 
@@ -31,11 +33,17 @@ build/live/cluster.js: $(LIVE_OBJ)
 	$(call say,LINK  $@)
 	$(Q)$(LINK_LIVE) -o $@ $(LIVE_OBJ)
 	$(said)
-build/live/%.o: %.c | headers build/live/include
+build/live/%.o: %.c | headers build/live/include build/emscripten/complete
 	$(call say,EMCC  $<)
 	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) $(TO_OBJECT)
-build/live/gen/%.o: build/gen/%.c | headers build/live/include
+build/live/gen/%.o: build/gen/%.c | headers build/live/include build/emscripten/complete
 	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) $(TO_OBJECT)
+# Debian 12's emscripten is too old for C23, and conda-forge's 4.0.9 comes with a Binaryen that cannot link for it.
+build/emscripten/complete:
+	@command -v micromamba >/dev/null || \
+	  { echo "LIVE=1 needs micromamba, to install Emscripten from conda-forge" >&2; exit 1; }
+	$(Q)micromamba create -y -q -p "$(EMSCRIPTEN)" --override-channels -c conda-forge emscripten=3.1.58
+	$(Q)touch $@
 # Headers of the system that are the same for every machine.
 build/live/include: final/live/live.mk
 	$(Q)mkdir -p $@ && ln -sfn $(addprefix /usr/include/,xxhash.h xxh3.h protobuf-c utlist.h uthash.h) $@

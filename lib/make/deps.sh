@@ -1,6 +1,7 @@
 #!/bin/sh
 # Finds, installs and describes what Cairn is built with. POSIX sh: it must run where nothing is.
 #
+#   deps.sh compiler          prints why $CC cannot build Cairn, or nothing if it can
 #   deps.sh install FILE...   installs what is missing with the machine's package manager, or see deps_cache.sh
 #   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
 #   deps.sh packages MANAGER FILE...   prints the packages under the names of apt-get, dnf, pacman or brew
@@ -11,17 +12,26 @@
 # A line of a deps file: what to look for, then the Debian packages that provide it.
 #   rocksdb>=7.5 librocksdb-dev            a pkg-config name, optionally with a minimum version
 #   tool:protoc protobuf-compiler          a program
+#   llvm:clang clang-22                    a program of LLVM 22: clang-22, or a clang that is new enough
 #   unpack:etcd etcd-server                a program of a package that would start a server (see unpack, below)
 #   header:stdio.h libc6-dev               a header that has no pkg-config file
 #   library:lzma liblzma-dev               a library that has none: <NAME.h> or <libNAME.h>, and -lNAME
 #   file:/usr/share/zoneinfo tzdata        a file or a directory
 #   python:psycopg2 python3-psycopg2       a module of the system's Python
-#   node:pg node-pg                        a module of Debian's for Node, or npm to get it with
 #   theme:material mkdocs-material         a theme that mkdocs knows
 set -eu
 command=$1
 shift
 CC=${CC:-cc}
+
+# The compiler is never installed here, because most systems package an older one.
+if [ "$command" = compiler ]; then
+    printf '#if __clang_major__ < 22 && __GNUC__ < 16\n#error\n#endif\n' | $CC -E - >/dev/null 2>&1 && exit
+    found=$($CC --version 2>/dev/null | sed q)
+    echo "Cairn needs GCC 16 or Clang 22, or newer, but $CC is ${found:-not installed}." \
+        "Install one and set CC to it, as in: export CC=gcc-16"
+    exit
+fi
 
 fits_flags() { case $1 in *[!A-Za-z0-9/._@+-]*) return 1 ;; esac; }
 refuse_path() {
@@ -71,7 +81,9 @@ present() {
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
     header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" $CACHE_CFLAGS -E - ;; # used on Linux only
-    tool:libfuzzer) echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer,address -x c - -o /dev/null ;;
+    llvm:*) command -v "${1#llvm:}-22" || "${1#llvm:}" --version | awk -F 'version ' '$2 + 0 >= 22' | grep . ;;
+    tool:libfuzzer) echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' |
+        "$(command -v clang-22 || echo clang)" -fsanitize=fuzzer,address -x c - -o /dev/null ;;
     tool:postgres) command -v postgres || ls /usr/lib/postgresql/*/bin/postgres ;;
     unpack:*) PATH=$UNPACKED:$PATH "${1#unpack:}" --version ;; # Debian has a pgbench that only looks for the real one
     tool:psql) psql --version ;; # likewise
@@ -82,7 +94,6 @@ present() {
     library:*) present "header:${1#library:}.h" || present "header:lib${1#library:}.h" ;;
     file:*) [ -e "${1#file:}" ] || [ -e "$ROOT${1#file:}" ] ;;
     python:*) /usr/bin/python3 -c "import ${1#python:}" || python3 -c "import ${1#python:}" || cairn-python3 -c "import ${1#python:}" ;;
-    node:*) NODE_PATH=/usr/share/nodejs node -e "require('${1#node:}')" || { command -v node && command -v npm; } ;;
     theme:*) [ -d "/usr/share/mkdocs/themes/${1#theme:}" ] || python3 -c "import ${1#theme:}" ;;
     *'>='*) pkg-config --atleast-version="${1#*>=}" "${1%>=*}" ;;
     *) pkg-config --exists "$1" ;;
@@ -96,7 +107,7 @@ missing() { lines "$@" | while read -r thing packages; do present "$thing" || ec
 translate() {
     case $1:$2 in
     apt-get:*) echo "$2" ;;
-    brew:gcc | brew:libc6-dev | pacman:libc6-dev) ;;
+    brew:binutils | brew:libc6-dev | pacman:libc6-dev) ;;
     dnf:libc6-dev) echo glibc-devel ;;
     dnf:pkg-config) echo pkgconf-pkg-config ;;
     *:pkg-config) echo pkgconf ;;
@@ -114,10 +125,6 @@ translate() {
     pacman:fonts-dejavu-core) echo ttf-dejavu ;;
     brew:fonts-dejavu-core) echo font-dejavu ;;
     dnf:fonts-crosextra-caladea | pacman:fonts-crosextra-caladea | brew:fonts-crosextra-caladea) ;; # the book has others
-    dnf:node-pg | pacman:node-pg) echo npm ;; # which gets it
-    brew:node-pg) ;;
-    brew:nodejs | brew:npm) echo node ;;
-    *:node-acorn) ;; # part of emscripten
     brew:systemd | brew:python3-yaml | brew:debootstrap) ;;
     brew:patch | brew:procps | brew:strace | brew:sudo | brew:tzdata | brew:gdb) ;; # macOS has them, or does without
     *:prometheus-postgres-exporter | *:wamerican-huge) ;; # only campaigns need them
@@ -138,9 +145,9 @@ translate() {
     brew:postgresql-client) echo libpq ;;
     *:postgresql-client) echo postgresql ;;
     dnf:postgresql) echo postgresql-contrib postgresql-server ;;
-    dnf:libclang-rt-dev | pacman:libclang-rt-dev) echo compiler-rt ;;
-    brew:libclang-rt-dev) echo llvm ;;
-    pacman:clang*) echo clang ;;
+    dnf:libclang-rt-22-dev | pacman:libclang-rt-22-dev) echo compiler-rt ;;
+    brew:libclang-rt-22-dev) echo llvm ;;
+    dnf:clang-22 | pacman:clang*) echo clang ;;
     dnf:clang*) echo clang-tools-extra ;;
     brew:clang*) echo llvm ;;
     dnf:libjemalloc-dev) echo jemalloc-devel ;;
@@ -414,7 +421,8 @@ version() { command -v "$1" >/dev/null 2>&1 && printf '  %-22s %s\n' "$1" "$("$@
 
 doctor() {
     echo "Tools"
-    for tool in "$CC" gcc clang make python3 git psql; do version "$tool" --version; done
+    for tool in "$CC" make python3 node git psql; do version "$tool" --version; done
+    sh "$0" compiler
     echo "Dependencies"
     lines "$@" | while read -r thing packages; do
         if ! present "$thing"; then printf '  %-22s MISSING (%s)\n' "$thing" "$packages"; continue; fi
@@ -441,5 +449,5 @@ make) variables "$@" ;;
 packages) manager=$1; shift; lines "$@" | packages_for "$manager"; echo ;;
 pkg-config) pkg-config "$@" ;;
 doctor) doctor "$@" ;;
-*) echo "deps.sh: install, make, packages, pkg-config, path or doctor" >&2; exit 2 ;;
+*) echo "deps.sh: compiler, install, make, packages, pkg-config, path or doctor" >&2; exit 2 ;;
 esac

@@ -12,7 +12,7 @@ ROOT=$CACHE/root
 
 # Makes the rest of deps.sh find what is in the cache.
 use_cache() {
-    LIBRARIES=usr/lib/$(cc -print-multiarch)
+    LIBRARIES=usr/lib/$("$CC" -print-multiarch)
     CACHE_CFLAGS="-isystem $ROOT/usr/include -isystem $ROOT/usr/include/${LIBRARIES##*/}"
     LIBRARY_DIRS=$ROOT/$LIBRARIES:$ROOT/usr/lib:$ROOT/${LIBRARIES#usr/}
     # Unlike the newer DT_RUNPATH, DT_RPATH also applies to the libraries that those libraries need.
@@ -99,12 +99,11 @@ extend_tree() (
     [ -z "$current" ] || rm -rf "$current"
 )
 
-# The compilers, Python and MkDocs work only where apt installs them.
-fits_cache() { ! echo "$wanted" | grep -Eq '^(tool:(cc|emcc|python3|mkdocs) |header:stdio\.h |theme:)'; }
+# The C library, binutils, Python and MkDocs work only where apt installs them.
+fits_cache() { ! echo "$wanted" | grep -Eq '^(tool:(nm|python3|mkdocs) |header:stdio\.h |theme:)'; }
 
 # Unpacks what the lines of $wanted name.
 fill_cache() {
-    movable=$(echo "$wanted" | grep -v '^node:') || return 0 # Node.js cannot be moved either, but only a few tests need it
     fits_flags "$CACHE" || refuse_path "$CACHE"
     echo "installing without root, into $CACHE"
     mkdir -p "$CACHE/lists/partial" "$CACHE/archives/partial"
@@ -113,9 +112,9 @@ fill_cache() {
         flock 9
         printf 'Dir::State::Lists "%s";\nDir::Cache "%s";\n' "$CACHE/lists" "$CACHE" >"$APT_CONFIG"
         update_lists
-        echo "$movable" | extend_tree
+        echo "$wanted" | extend_tree
     } 9>"$CACHE/lock"
-    ! echo "$movable" | grep -Eq '^tool:(psql|etcdctl|gdb|patch) ' ||
+    ! echo "$wanted" | grep -Eq '^tool:(psql|etcdctl|gdb|patch) ' ||
         echo "To use these programs in your own shell: export PATH=$ROOT/programs:\$PATH"
 }
 

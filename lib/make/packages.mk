@@ -4,6 +4,11 @@
 DEPS         = CC="$(CC)" sh lib/make/deps.sh
 INSTALL_DEPS = $(DEPS) install
 
+ifneq ($(filter-out clean uninstall help doctor,$(GOALS_ASKED)),)
+COMPILER_PROBLEM := $(shell $(DEPS) compiler)
+$(if $(COMPILER_PROBLEM),$(error $(COMPILER_PROBLEM)))
+endif
+
 # Programs that were unpacked for a user without root.
 export PATH := $(shell $(DEPS) path)
 
@@ -44,4 +49,4 @@ deps:
 ## build | make doctor | show what is installed, the number of cores and the speed of disk syncs
 doctor:
 	@$(DEPS) doctor $(ALL_DEPS) \
-	  $(wildcard tests/*/deps tests/*/breadth-deps diagrams/deps exercises/tool/*deps final/live/deps)
+	  $(wildcard tests/*/deps tests/*/breadth-deps diagrams/deps exercises/tool/*deps)

@@ -65,6 +65,11 @@ def not_installed(tool):
 
 
 def needs(program, path=None):
+    if program in ("node", "npm"):
+        node = shutil.which("node", path=path)
+        version = subprocess.check_output([node, "--version"], text=True) if node else "v0"
+        if int(version[1:].split(".")[0]) < 26:
+            not_installed("Node.js 26 or newer")
     if not shutil.which(program, path=path):
         not_installed(program)
 

@@ -11,6 +11,7 @@ from pathlib import Path
 from cairntest.check import equal, needs_linux, skip
 from cairntest.processes import temporary_directory
 
+CLANG = shutil.which("clang-22") or "clang"
 # The headers of the libraries in the deps files. All others must come from the target's own C library.
 LIBRARY_HEADERS = """cmocka.h crypt.h editline histedit.h idn-int.h jansson.h jansson_config.h llhttp.h nghttp2 openssl
     pcre2.h protobuf-c google rocksdb stringprep.h utf8proc.h uthash.h utlist.h uv uv.h xxhash.h zstd.h zstd_errors.h"""
@@ -60,7 +61,7 @@ def darwin_flags():
     """For clang: Apple silicon, with the headers of macOS that come with zig, and this system's libraries."""
     needs_linux("libraries as a stand-in")
     system, libraries = f"{conda_environment('zig=0.15')}/lib/zig/libc/include/any-macos-any", temporary_directory()
-    for folder in ("/usr/include", f"/usr/include/{run('gcc', '-dumpmachine').strip()}"):
+    for folder in ("/usr/include", f"/usr/include/{run('cc', '-print-multiarch').strip()}"):
         present = [f"{folder}/{name}" for name in LIBRARY_HEADERS.split() if os.path.exists(f"{folder}/{name}")]
         if present:
             run("cp", "-RL", *present, libraries)

@@ -5,8 +5,10 @@ unpacked archive.
 """
 import os
 import re
+import shutil
 import subprocess
 
+CLANG_TIDY = shutil.which("clang-tidy-22") or "clang-tidy"
 EXEMPT = "tests/lint/exempt"
 ROOTS = ("chapters", "diagrams", "exercises", "final", "lib", "tests")
 LEARNER_FOLDER = re.compile(r"exercises/[^/]+/(src|hunt|saved)(/|$)")
@@ -48,7 +50,7 @@ def findings(*command: str) -> str:
 
 def clang_tidy(path: str) -> str:
     """Reports on this source or header alone: what it includes may be exempt. Warnings are left to the build."""
-    return findings("clang-tidy-22", "-p", "build", "--quiet", "--header-filter=^$", "--extra-arg=-w", path)
+    return findings(CLANG_TIDY, "-p", "build", "--quiet", "--header-filter=^$", "--extra-arg=-w", path)
 
 
 def flake8(paths: list[str]) -> str:

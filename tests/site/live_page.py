@@ -1,4 +1,4 @@
-"""The book's first page in a browser without a window: is there a database on it? For `make soak`, since it takes emscripten,
+"""The book's first page in a browser without a window: is there a database on it? For `make soak`, since it takes micromamba,
 chromium and chromium-driver."""
 import json
 import os
@@ -7,7 +7,7 @@ import shutil
 from cairntest.browser import ENTER, Browser
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
-TOOLS = {"emcc": "emscripten node-acorn", "chromedriver": "chromium chromium-driver"}
+TOOLS = {"micromamba": "micromamba", "chromedriver": "chromium chromium-driver"}
 
 
 def ready(browser, site, page="index.html"):

@@ -183,7 +183,6 @@ def prefect_runs_a_flow():
 def unleash_migrates_and_serves_a_flag():
     home, port = f"{ROOT}/build/{UNLEASH}", free_ports(1)
     admin, client = "*:*.admin", "default:development.client"
-    install("tool:npm", "npm")
     if not os.path.isdir(f"{home}/node_modules/unleash-server"):
         succeed("npm", "install", "--prefix", home, "--no-audit", "--no-fund", "--ignore-scripts", UNLEASH)
 

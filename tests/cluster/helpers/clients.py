@@ -7,7 +7,6 @@ from cairntest.processes import ROOT, run_program, until
 from terminal import MORE, SHELL
 
 CLUSTER_TESTS = os.path.join(ROOT, "tests", "cluster")
-DEBIAN_MODULES = "/usr/share/nodejs"
 NODE_MODULES = os.path.join(ROOT, "build", "node-postgres")
 JDBC = "/usr/share/java/postgresql.jar"
 
@@ -21,9 +20,7 @@ def install(thing, package):
 
 
 def node_modules():
-    """Where pg is: Debian has a package of it, elsewhere npm gets it."""
-    if os.path.isdir(f"{DEBIAN_MODULES}/pg"):
-        return DEBIAN_MODULES
+    """Where pg is, once npm has installed it."""
     if not os.path.isdir(os.path.join(NODE_MODULES, "node_modules", "pg")):
         os.makedirs(NODE_MODULES, exist_ok=True)
         with open(os.path.join(NODE_MODULES, "package.json"), "w") as file:
