@@ -178,8 +178,11 @@ static void set_leader(struct draft_range *range, struct draft_node *leader) {
     if (range->family) range->family[leader->index].leaders++;
 }
 
-static void add_voter(struct draft_range *range, struct draft_node *node, bool ready) {
-    if (ready && node->given->alive && !node->dead) range->ready |= 1u << range->voter_count;
+static void add_voter(struct draft_range *range, struct draft_node *node,
+                      const struct allocator_replica *replica) {
+    bool is_live = replica->ready && node->given->alive && !node->dead;
+    range->live_count += is_live;
+    if (is_live && !replica->quarantined) range->ready |= 1u << range->voter_count;
     range->voters[range->voter_count++] = node;
 }
 
@@ -231,7 +234,7 @@ static void add_range(struct draft *draft, const struct allocator_range *given) 
         else if (!node)
             all_known = false;
         else
-            add_voter(range, node, given->replicas[i].ready);
+            add_voter(range, node, &given->replicas[i]);
     }
     allocator_join_run(draft, range);
     for (size_t i = 0; i < range->voter_count; i++)

@@ -56,7 +56,8 @@ struct allocator_node {
 struct allocator_replica {
     uint64_t node_id;
     bool learner;
-    bool ready; /* its leader hears from it, and it needs no snapshot */
+    bool ready;       /* its leader hears from it, and it needs no snapshot */
+    bool quarantined; /* it counts towards a live majority, and otherwise as not ready */
 };
 
 enum allocator_leave {

@@ -46,7 +46,8 @@ struct draft_range {
     struct family_share *family; /* by the nodes' indexes, shared with its kin; NULL: it has none */
     struct draft_node **voters;
     size_t voter_count;
-    uint32_t ready;             /* a bit for each voter that is alive and ready */
+    size_t live_count;          /* voters that are alive and ready */
+    uint32_t ready;             /* a bit for each of those that is not quarantined */
     struct draft_node *learner; /* one of them; NULL: none */
     struct draft_node *leader;  /* NULL: none */
     bool open;                  /* may get a step, and has none yet */

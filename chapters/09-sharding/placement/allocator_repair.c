@@ -174,7 +174,7 @@ void allocator_repair(struct draft *draft) {
     for (size_t i = 0; i < draft->range_count; i++) {
         struct draft_range *range = &draft->ranges[i];
         if (range->voter_count > 0) report(draft, range);
-        if (2 * count_ready(range) <= range->voter_count) range->open = false; /* invariant 1 */
+        if (2 * range->live_count <= range->voter_count) range->open = false; /* invariant 1 */
     }
     repair_all(draft, true);
     repair_all(draft, false);

@@ -200,10 +200,11 @@ static struct allocator_range see_range(struct placer *placer, const struct cens
         ARENA_ARRAY(&placer->arena, struct allocator_replica, seen->replica_count);
     for (size_t i = 0; i < seen->replica_count; i++) {
         const struct census_replica *replica = &seen->replicas[i];
-        replicas[i] = (struct allocator_replica){.node_id = replica->node_id,
-                                                 .learner = replica->learner,
-                                                 .ready = replica->active && !replica->snapshot &&
-                                                          replica->verdict != VERDICT_OUTVOTED};
+        replicas[i] =
+            (struct allocator_replica){.node_id = replica->node_id,
+                                       .learner = replica->learner,
+                                       .ready = replica->active && !replica->snapshot,
+                                       .quarantined = replica->verdict == VERDICT_OUTVOTED};
     }
     bool is_system = seen->id == RANGE_ID_FIRST || seen->id == RANGE_ID_CLOCK;
     struct allocator_range range = {.id = seen->id,

@@ -28,8 +28,9 @@ struct surviving_replica;
 enum recovery_verdict {
     RECOVERY_MAJORITY, /* a majority of the voters survives, and with it every committed write */
     RECOVERY_MINORITY, /* the latest writes may be missing */
-    RECOVERY_OUTDATED, /* the replica predates a split or a merge, or its disk went back */
-    RECOVERY_LOST      /* no replica survives */
+    /* the replica predates a split or merge, is outvoted, or its disk went back */
+    RECOVERY_OUTDATED,
+    RECOVERY_LOST /* no replica survives */
 };
 
 /* Keys that come from one replica, and become one range. */
@@ -39,6 +40,7 @@ struct recovery_span {
     /* The rest is 0 for RECOVERY_LOST. */
     uint64_t range_id, node_id;
     size_t voters, surviving_voters;
+    bool is_outvoted; /* the majority had contradicted the source, and no other one survives */
     hlc_timestamp last_write; /* approximate; 0: unknown */
     const struct surviving_replica *source;
 };

@@ -3,11 +3,12 @@
  * Among replicas of one range, the most up-to-date log wins, as in an election (Raft 5.4.1).
  * Survivors may also disagree on the range boundaries. Among different ranges that hold a key, the
  * higher epoch wins (range_descriptor.h). A replica that lost the first comparison is still used
- * for keys that no winner holds. */
+ * for keys that no winner holds, and so is one that the majority had contradicted. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "mem.h"
+#include "range_verdict.h"
 #include "recovery_internal.h"
 
 struct candidate {
@@ -32,9 +33,15 @@ static bool is_superseded(const struct recovery *recovery,
     return false;
 }
 
+static bool is_outvoted(const struct surviving_replica *replica) {
+    uint64_t node_id = log_store_node(replica->survivor->log)->node_id;
+    return range_verdict_on(&replica->descriptor, node_id) == VERDICT_OUTVOTED;
+}
+
 static bool is_better(const struct candidate *a, const struct candidate *b) {
     const struct range_descriptor *first = &a->replica->descriptor;
     const struct range_descriptor *second = &b->replica->descriptor;
+    if (is_outvoted(a->replica) != is_outvoted(b->replica)) return is_outvoted(b->replica);
     if (a->superseded != b->superseded) return b->superseded;
     if (first->epoch != second->epoch) return first->epoch > second->epoch;
     if (first->id == second->id) return ends_later(a->replica, b->replica);
@@ -90,11 +97,14 @@ static void assess_span(const struct recovery *recovery, struct recovery_span *s
         const struct survivor *survivor = &recovery->survivors[i];
         const struct range_replica *member =
             range_replica_on(range, log_store_node(survivor->log)->node_id);
-        if (!member || member->learner || !survivor_replica(survivor, range->id)) continue;
+        const struct surviving_replica *replica = survivor_replica(survivor, range->id);
+        if (!member || member->learner || !replica) continue;
         span->surviving_voters++;
-        reliable_voters += !survivor->went_back;
+        bool has_unused_entries = is_outvoted(replica) && ends_later(replica, span->source);
+        reliable_voters += !survivor->went_back && !has_unused_entries;
     }
-    if (!recovery_span_is_whole(span))
+    span->is_outvoted = is_outvoted(span->source);
+    if (!recovery_span_is_whole(span) || span->is_outvoted)
         span->verdict = RECOVERY_OUTDATED;
     else if (2 * reliable_voters > span->voters)
         span->verdict = RECOVERY_MAJORITY;

@@ -12,7 +12,9 @@ import threading
 from cairntest import pgwire
 from cairntest.check import equal, say, slow, test, within
 from cairntest.etcd_tools import Http, b64
-from cairntest.processes import SLOW, TABLES, Cluster, until
+from cairntest.migrations import CHANGES, Writers, create_tables
+from cairntest.processes import CAIRN, CAIRND, SLOW, TABLES, Cluster, run_program, until
+from helpers.feeds import brief, run_feed
 from helpers.nodes import cairn, metric, page
 from helpers.statements import query
 
@@ -42,7 +44,7 @@ def check(cluster, expected_status):
 
 @contextlib.contextmanager
 def engine_of(node):
-    """Opens the engine of a stopped node. Yields a caller of RocksDB's functions, the database, an iterator and an error."""
+    """Opens the engine of a stopped node. Yields a caller of RocksDB, the database, an iterator and an error."""
     library = ctypes.CDLL(ctypes.util.find_library("rocksdb"))
     error = ctypes.c_char_p()
 
@@ -79,7 +81,8 @@ def replace_in_values(node, old, new):
             value = ctypes.string_at(call("iter_value", iterator, ctypes.byref(length)), length.value)
             if old in value:
                 key = call("iter_key", iterator, ctypes.byref(length))
-                call("put", db, call("writeoptions_create"), key, length, value.replace(old, new), ctypes.c_size_t(len(value)), error)
+                call("put", db, call("writeoptions_create"), key, length, value.replace(old, new),
+                     ctypes.c_size_t(len(value)), error)
                 changed += 1
             call("iter_next", iterator)
     return changed
@@ -142,31 +145,41 @@ def a_lost_row_is_found_and_replacing_the_node_repairs_it():
 
 def values_through(node):
     """What a leader read, a follower read and both kinds of etcd read return."""
-    values = {query(node, f"SELECT v FROM marked {clause}").value for clause in ("", "AS OF SYSTEM TIME follower_read_timestamp()")}
+    clauses = "", "AS OF SYSTEM TIME follower_read_timestamp()"
+    values = {query(node, f"SELECT v FROM marked {clause}").value for clause in clauses}
     with contextlib.closing(Http(node.port)) as etcd:
         for serializable in (False, True):
-            values.add(base64.b64decode(etcd.call("kv/range", key=b64("k"), serializable=serializable)["kvs"][0]["value"]).decode())
+            reply = etcd.call("kv/range", key=b64("k"), serializable=serializable)
+            values.add(base64.b64decode(reply["kvs"][0]["value"]).decode())
     return values
+
+
+def damage_a_leader(cluster, victim):
+    query(cluster[1], "CREATE TABLE marked AS SELECT 'right value' AS v")
+    with contextlib.closing(Http(victim.port)) as etcd:
+        etcd.call("kv/put", key=b64("k"), value=b64("right value"))
+    load_table(cluster)
+    stop(victim)
+    assert replace_in_values(victim, b"right value", b"wrong value") >= 2
+    victim.start().await_serving()
+    number = victim.number
+    until(f"node {number} leads all ranges and serves the damage",
+          lambda: all(cluster.cairn("range", "transfer", row["range"], number)[0] == 0 for row in cluster.ranges())
+          and values_through(victim) == {"wrong value"})
+
+
+def await_quarantine(cluster, victim):
+    cairn(cluster, "cluster", "set", "check_interval", "1s")
+    until("both ranges are found", lambda: metric(victim, "cairn_check_differing_replicas") == 2)
+    cairn(cluster, "cluster", "set", "check_interval", "off")
 
 
 @slow
 def the_cluster_notices_a_leader_that_differs_and_reads_from_the_others():
     with rocksdb_cluster() as cluster:
         victim = cluster[3]
-        query(cluster[1], "CREATE TABLE marked AS SELECT 'right value' AS v")
-        with contextlib.closing(Http(victim.port)) as etcd:
-            etcd.call("kv/put", key=b64("k"), value=b64("right value"))
-        load_table(cluster)
-        stop(victim)
-        assert replace_in_values(victim, b"right value", b"wrong value") >= 2
-        victim.start().await_serving()
-        until("node 3 leads all ranges and serves the damage",
-              lambda: all(cluster.cairn("range", "transfer", row["range"], 3)[0] == 0 for row in cluster.ranges())
-              and values_through(victim) == {"wrong value"})
-
-        cairn(cluster, "cluster", "set", "check_interval", "1s")
-        until("both ranges are found", lambda: metric(victim, "cairn_check_differing_replicas") == 2)
-        cairn(cluster, "cluster", "set", "check_interval", "off")
+        damage_a_leader(cluster, victim)
+        await_quarantine(cluster, victim)
         warning = "node 3 differs from the majority in range "
         for _ in ("before a crash", "after it"):
             for node in cluster.nodes:
@@ -188,6 +201,64 @@ def the_cluster_notices_a_leader_that_differs_and_reads_from_the_others():
         within(check(cluster, 0), "9 replicas")
         equal({"right value"}, values_through(added))
         assert "differ" not in cluster.cairn("status")[1]
+
+
+@slow
+def feeds_watches_and_backups_avoid_a_replica_that_differs():
+    with rocksdb_cluster() as cluster:
+        victim, backups = cluster[1], os.path.join(cluster.directory, "backups")
+        damage_a_leader(cluster, victim)
+        with cluster[2].connect() as sql:
+            create_tables(sql)
+            with Writers([victim, cluster[3]]) as writers:
+                await_quarantine(cluster, victim)
+                for change in CHANGES[:3]:
+                    sql.query(change)
+                rows = brief(run_feed(cluster, "marked", "--initial-scan"))
+                equal(["right value"], [row["v"] for row in rows if row != "reset"])
+                with contextlib.closing(Http(victim.port)) as etcd:
+                    replies = etcd.watch(key=b64("k"), start_revision=1)
+                    events = next(reply["events"] for reply in replies if "events" in reply)
+                equal(b64("right value"), events[0]["kv"]["value"])
+                cairn(cluster, "backup", f"--to={backups}")
+                writers.await_progress()
+        cluster.kill_all()
+        with Cluster(nodes=1) as restored:
+            cairn(restored, "restore", f"--from={backups}")
+            equal("right value", query(restored[1], "SELECT v FROM marked").value)
+
+
+@slow
+def a_lost_node_is_replaced_while_another_one_differs():
+    with rocksdb_cluster() as cluster:
+        damage_a_leader(cluster, cluster[3])
+        await_quarantine(cluster, cluster[3])
+        cluster[2].kill()
+        added = cluster.add()
+        equal(0, cluster.cairn("node", "remove", 2, deadline_s=90)[0])
+        until("node 4 has every range", lambda: {row["nodes"] for row in cluster.ranges()} == {"1,3,4"})
+        stop(cluster[1])
+        until("node 4 serves", lambda: values_through(added) == {"right value"})
+
+
+@slow
+def recovery_takes_a_replica_that_differs_only_if_no_other_survives():
+    with rocksdb_cluster() as cluster:
+        victim, other, new = cluster[1], cluster[2], os.path.join(cluster.directory, "new")
+        damage_a_leader(cluster, victim)
+        await_quarantine(cluster, victim)
+        until("every replica has its verdict", lambda: {row["lag"] for row in cluster.status_table(1)} == {"0"})
+        stop(other)
+        query(victim, "INSERT INTO t VALUES (0, 'only on nodes 1 and 3')")
+        cluster.kill_all()
+        status, plan = run_program([CAIRN, "recover", victim.data, other.data, f"--output={new}"])
+        equal(0, status, plan)
+        other.command = lambda: [CAIRND, f"--port={other.port}", f"--data={new}", *cluster.flags]
+        other.start().await_serving()
+        until("the history is long enough for a follower read", lambda: values_through(other))
+        equal({"right value"}, values_through(other))
+        within(plan, "possible")
+        within(run_program([CAIRN, "recover", victim.data])[1], "likely", "differs from the majority")
 
 
 @test

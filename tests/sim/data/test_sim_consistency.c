@@ -235,7 +235,7 @@ static void note_success(void *flag, enum status status, const struct error *err
     *(bool *)flag = status == STATUS_OK;
 }
 
-TEST("1", 0, the_quarantine_follows_the_keys_through_merges_splits_and_moves) {
+TEST("1", 0, the_quarantine_prevents_a_merge_and_follows_the_keys_through_splits_and_moves) {
     struct scene scene;
     bool merged = false, moved = false;
     prepare(&scene, 1);
@@ -252,15 +252,15 @@ TEST("1", 0, the_quarantine_follows_the_keys_through_merges_splits_and_moves) {
     struct request request = request_init(REQUEST_NO_DEADLINE);
     range_merge_start(serving_node(&scene, 3)->ranges, merge, &request, note_success, &merged);
     sim_run(scene.sim, 3 * NS_PER_S);
-    assert_int_equal(CAIRN_TABLES_RANGE, last_range(&scene, 1)->id);
-    assert_false(transfer(&scene, CAIRN_TABLES_RANGE, 3, false));
+    assert_false(merged);
+    assert_int_equal(merge.right, last_range(&scene, 1)->id);
 
     sim_cluster_split(scene.cluster, 1, "/101/1/60");
     sim_run(scene.sim, NS_PER_S);
     struct range_move move = {.group = last_range(&scene, 1)->id,
                               .add_node = scene.cluster->last_machine,
                               .remove_node = 2};
-    assert_int_not_equal(CAIRN_TABLES_RANGE, move.group);
+    assert_int_not_equal(merge.right, move.group);
     assert_true(transfer(&scene, move.group, 1, false));
     range_move_start(serving_node(&scene, 1)->ranges, move, &request, note_success, &moved);
     assert_true(sim_run_until(scene.sim, is_set, &moved, 30 * NS_PER_S));
