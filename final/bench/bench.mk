@@ -7,17 +7,14 @@ $(foreach b,ranges tracing catalog feed,$(eval TOOLS.bench-$(b) := final/bench/d
 $(foreach b,tls backup search update,$(eval TOOLS.bench-$(b) := final/bench/deps final/bench/postgres-deps))
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
-## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 85 minutes
+## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 35 minutes
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
 ifeq ($(PEERS),1)
-NAMES_MODEL := $(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS))
-RUNS_MODEL  := $(if $(findstring --parts,$(ARGS)),$(NAMES_MODEL),all)
 TOOLS.bench := $(wildcard final/bench/*deps)
 else
-RUNS_MODEL  :=
 TOOLS.bench := final/bench/deps $(if $(filter 1,$(QUERIES)),final/bench/postgres-deps)
 endif
-bench: $(FINAL_BINS) $(BENCH_BINS) $(if $(RUNS_MODEL),$(B)/bench/model_bench)
+bench: $(FINAL_BINS) $(BENCH_BINS)
 ifeq ($(PEERS),1)
 	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
 else ifeq ($(QUERIES),1)
@@ -71,7 +68,7 @@ bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FIN
 # The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
 # simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not
 # build it.
-ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS))$(RUNS_MODEL),)
+ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS)),)
 UNMETERED := gen final chapters/06-simulation chapters/16-etcd chapters/18-functions chapters/19-search \
              $(addprefix chapters/02-engines/,mem lsm btree rocksdb) \
              $(addprefix chapters/14-sql/,ddl builds pg_catalog) \

@@ -67,10 +67,10 @@ def sample(server: Server, client: Client, options: Namespace) -> tuple[int, dic
     """
     first = server.counters()
     with ThreadPoolExecutor(len(server.ports)) as pool:
-        runs = start_clients(pool, server, client, options.warm_seconds + options.capacity_seconds)
+        runs = start_clients(pool, server, client, options.warm_seconds + options.seconds)
         time.sleep(options.warm_seconds)
         used, counted = server.cpu_s(), server.counters()
-        time.sleep(options.capacity_seconds)
+        time.sleep(options.seconds)
         cpu_s, counts = [now - then for now, then in zip(server.cpu_s(), used)], server.counters() - counted
     total = sum(run.result() for run in runs)
     whole = server.counters() - first

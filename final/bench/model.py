@@ -64,7 +64,7 @@ def calibrate(options: Namespace, prices: Prices) -> dict[str, Any]:
     return {"method": method, "prices_ns": prices._asdict(), "errors": errors}
 
 
-def parse_options(words: list[str] | None) -> Namespace:
+def parse_options() -> Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--nodes", nargs="+", type=int, choices=range(1, NODES_MAX + 1), default=NODES, metavar="N",
                         help="the sizes of the clusters (1 3 9 27)")
@@ -79,7 +79,7 @@ def parse_options(words: list[str] | None) -> Namespace:
     parser.add_argument("--rounds", type=positive, default=3, help="of the calibration (%(default)s)")
     parser.add_argument("--seconds", type=positive, default=3, help="of each of its runs (%(default)s)")
     parser.add_argument("--publish", action="store_true", help="write the results, and any new prices, to the lesson")
-    options = parser.parse_args(words)
+    options = parser.parse_args()
     if options.rows < ROWS_MIN:
         parser.error(f"--rows must be at least {ROWS_MIN}")
     if options.publish and (options.nodes != NODES or options.workloads != WORKLOADS):
@@ -87,8 +87,8 @@ def parse_options(words: list[str] | None) -> Namespace:
     return options
 
 
-def main(words: list[str] | None = None) -> None:
-    options, calibration = parse_options(words), recorded.load()["calibration"]
+def main() -> None:
+    options, calibration = parse_options(), recorded.load()["calibration"]
     if options.calibrate:
         calibration = calibrate(options, Prices(**calibration["prices_ns"]))
         print(f"  prices, ns: {calibration['prices_ns']}\n  errors, %: {calibration['errors']}", flush=True)

@@ -7,7 +7,7 @@ import statistics
 Results = dict[str, dict[str, float]]  # by column, then by measure; a column may lack some measures
 
 PAGE = "final/docs/benchmarks.md"
-BASELINE, ONE_NODE, THREE_NODES = "PostgreSQL", "Cairn, 1 node", "Cairn, 3 nodes"
+BASELINE, ETCD, ONE_NODE, THREE_NODES = "PostgreSQL", "etcd, 3 nodes", "Cairn, 1 node", "Cairn, 3 nodes"
 SPREAD, GEOMETRIC_MEAN = "rounds differ by", "geometric mean, ms"
 
 

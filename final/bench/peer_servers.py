@@ -17,7 +17,7 @@ from typing import Iterator
 from cairntest import etcd_tools, processes
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres, program
-from peer_report import BASELINE, ONE_NODE, THREE_NODES
+from peer_report import BASELINE, ETCD, ONE_NODE, THREE_NODES
 from ranges import first_number
 
 BUILD: str = processes.BUILD
@@ -253,22 +253,22 @@ def postgres(*settings: str) -> Iterator[Server]:
 
 
 @contextlib.contextmanager
-def standby(primary: Server) -> Iterator[int]:
+def standby(primary: Server, *settings: str) -> Iterator[int]:
     """Yields its process ID."""
     directory = processes.temporary_directory()
     call(program("pg_basebackup"), "-h", "127.0.0.1", "-p", primary.port, "-U", "cairn", "-D", directory,
          "--write-recovery-conf", "--checkpoint=fast")
     if os.geteuid() == 0:
         call("chown", "-R", "postgres", directory)
-    with Postgres(*POSTGRES_SETTINGS, directory=directory) as started:
+    with Postgres(*POSTGRES_SETTINGS, *settings, directory=directory) as started:
         yield started.process.pid
     shutil.rmtree(directory)
 
 
 @contextlib.contextmanager
-def replicated_postgres() -> Iterator[Server]:
+def replicated_postgres(*settings: str) -> Iterator[Server]:
     """A primary and two standbys. As in a cluster of three nodes, a commit waits until two servers have synced it."""
-    with postgres() as server, standby(server) as first, standby(server) as second:
+    with postgres(*settings) as server, standby(server, *settings) as first, standby(server, *settings) as second:
         server.pids += [first, second]
         server.sql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'; SELECT pg_reload_conf()")
         synchronous = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
@@ -280,7 +280,7 @@ def replicated_postgres() -> Iterator[Server]:
 @contextlib.contextmanager
 def etcd() -> Iterator[Server]:
     with etcd_tools.reference_etcd(3) as members:
-        yield Server("etcd, 3 nodes", list(members), list(members.values()))
+        yield Server(ETCD, list(members), list(members.values()))
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and 85 minutes of an idle machine.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about 35 minutes of an idle machine.
 
 Records the results, and rewrites the figures of the README and of final/docs/benchmarks.md, which describes the method.
 """
@@ -22,7 +22,6 @@ from typing import Callable, ContextManager, TypeVar
 
 import backup
 import capacity
-import model
 import peer_report
 import peer_servers as servers
 import peer_workloads as workloads
@@ -37,12 +36,11 @@ import sustained
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
-from model_workloads import ROWS
 from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
 from peer_servers import Samples, Server
 from peer_workloads import Steps
 
-SCALE, ROUNDS, RUN_S, CAPACITY_S, QUEUE_S = 10, 3, 15, 10, 60
+SCALE, ROUNDS, RUN_S, QUEUE_S = 10, 3, 10, 60
 TOLERANCE = 0.15  # a figure repeats if most of its rounds are this close to their median
 CAPACITY_NODES = [1, 3, 6, 9]
 STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/cluster/limit_cases.py
@@ -125,45 +123,37 @@ def stalls(samples: Samples, options: Namespace) -> None:
         samples.add(ONE_NODE, {f"{request}, ms": servers.number(r"longest iteration: (\d+)", text)})
 
 
-def run_model(options: Namespace) -> None:
-    model.main(["--calibrate", f"--rows={ROWS * options.scale // SCALE}", f"--rounds={options.steady_rounds}",
-                *([] if options.print else ["--publish"])])
-
-
 ONE, THREE = partial(servers.cairn, 1), partial(servers.cairn, 3)
 ETCD_CALLS = partial(workloads.key_value, workloads.etcd_calls)
 REDIS_CALLS = partial(workloads.key_value, workloads.redis_calls)
 DURATIONS = "reads for {seconds} s, writes for {write_seconds} s"
 SMALL_MEMORY = "--cache=64M", "--sql-memory=512M"
 NEED_TPCC = "tpcc", "capacity-tpcc"
-MODEL = "model", "nodes"  # two names of the part that model.py runs and reports
 PUBLISHED_PARTS = {
     "replicated": Part([turn(replicated.run, THREE), turn(replicated.run, servers.replicated_postgres)],
                        f"a new cluster each time, {DURATIONS}", ROUNDS),
+    "sustained": Part([turn(sustained.tpcb, THREE, f"--cache={sustained.CACHE_MIB}M"),
+                       turn(sustained.tpcb, servers.replicated_postgres, f"shared_buffers={sustained.CACHE_MIB}MB")],
+                      "{sustained_seconds} s on each system in turn"),
+    "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query", is_steady=True),
+    "failover": Part([failover], "a new cluster each time", ROUNDS),
+    "key-value": steady(DURATIONS, (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd), (REDIS_CALLS, servers.redis)),
+    "backup": Part([partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
+                    partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB", ROUNDS),
+    "scale-out": Part([scale_out.run], "a new cluster each time, and runs of {seconds} s", ROUNDS),
+}
+PARTS = PUBLISHED_PARTS | {
     "pgbench": steady_sql(DURATIONS, workloads.pgbench),
     "load": Part(sql(workloads.load), "a new cluster each time", ROUNDS),
     "load-sizes": Part([*cairn(workloads.load, *SMALL_MEMORY),
                         *cairn(partial(workloads.load, mb_per_scale=100), *SMALL_MEMORY)], "a new cluster each time"),
-    "sustained": Part([*cairn(sustained.tpcb, f"--cache={sustained.CACHE_MIB}M"),
-                       turn(sustained.tpcb, servers.postgres, f"shared_buffers={sustained.CACHE_MIB}MB")],
-                      "{sustained_seconds} s on each system in turn"),
     "update": Part(sql(workloads.large_update), "a new cluster each time", ROUNDS),
-    "failover": Part([failover], "a new cluster each time", ROUNDS),
-    "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
-                        (REDIS_CALLS, servers.redis)),
     "tpch": steady_sql("one run of each query", workloads.tpch, "work_mem=64MB", "jit=off"),
     "tpcc": steady_sql("runs of {write_seconds} s; {warehouses} warehouses", tpcc.compare),
-    "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query", is_steady=True),
-    "backup": Part([partial(backups, ONE_NODE, partial(backup.run_cairn, nodes=1)),
-                    partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
-                    partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB", ROUNDS),
-    "scale-out": Part([scale_out.run], "a new cluster each time, and runs of {capacity_seconds} s", ROUNDS),
-}
-PARTS = PUBLISHED_PARTS | {
     "sysbench": steady_sql(DURATIONS, workloads.sysbench),
-    "capacity": Part([capacity.pgbench_workloads], "runs of {capacity_seconds} s", reduce=capacity.capacities,
+    "capacity": Part([capacity.pgbench_workloads], "runs of {seconds} s", reduce=capacity.capacities,
                      details=capacity.cost_table),
-    "capacity-tpcc": Part([capacity.tpcc_workload], "runs of {capacity_seconds} s", reduce=capacity.capacities,
+    "capacity-tpcc": Part([capacity.tpcc_workload], "runs of {seconds} s", reduce=capacity.capacities,
                           details=capacity.cost_table),
     "gateways": Part([turn(workloads.gateways, servers.cairn, 1)], "the median of three runs"),
     "watchers": Part([turn(workloads.watchers, servers.cairn, 3), turn(workloads.watchers, servers.etcd)],
@@ -235,13 +225,13 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
 
 def parse_options() -> Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--parts", nargs="+", choices=[*PARTS, *MODEL], metavar="PART",
-                        help=f"by default those of the manual: {', '.join(PUBLISHED_PARTS)}, model; these only print: "
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PUBLISHED_PARTS), metavar="PART",
+                        help=f"by default those of the manual: {', '.join(PUBLISHED_PARTS)}; these only print: "
                              + ", ".join(name for name in PARTS if name not in PUBLISHED_PARTS))
     parser.add_argument("--rounds", type=positive, help=f"number of rounds ({ROUNDS}; 1 in most parts that only print)")
     parser.add_argument("--minutes", type=positive, help="skip second and later rounds that would end after this time")
-    parser.add_argument("--seconds", type=positive,
-                        help=f"length of a read workload ({RUN_S}), or one for capacity ({CAPACITY_S})")
+    parser.add_argument("--seconds", type=positive, default=RUN_S,
+                        help="length of a read workload, or one for capacity (%(default)s)")
     parser.add_argument("--write-seconds", "--queue-seconds", type=positive,
                         help=f"length of a write workload ({RUN_S}), or of the job queue ({QUEUE_S})")
     parser.add_argument("--sustained-seconds", type=positive, default=sustained.SECONDS,
@@ -260,9 +250,7 @@ def parse_options() -> Namespace:
                         help="only the first column, or for a rate the first of --nodes; implies --print")
     parser.add_argument("--print", action="store_true", help="leave the manual unchanged")
     options = parser.parse_args()
-    options.parts = options.parts or [*PUBLISHED_PARTS, *([] if options.build or options.alone else ["model"])]
     options.backup_mb, options.warehouses = 5 * options.scale, math.ceil(options.scale / 5)
-    options.capacity_seconds, options.seconds = options.seconds or CAPACITY_S, options.seconds or RUN_S
     options.queue_seconds, options.write_seconds = options.write_seconds or QUEUE_S, options.write_seconds or RUN_S
     options.steady_rounds = options.rounds or ROUNDS
     options.workloads = list(dict.fromkeys(options.workloads))
@@ -291,9 +279,6 @@ def main() -> None:
             print(f"\n{name}: no time for round {samples.rounds + 1}", flush=True)
             continue
         try:
-            if name in MODEL:
-                run_model(options)
-                continue
             run_round(name, samples, options)
         except (Exception, SystemExit):
             traceback.print_exc()

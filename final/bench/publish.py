@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import math
 import re
+import statistics
 import sys
-import textwrap
-from html import escape
 from pathlib import Path
 from typing import NamedTuple, Union
 
@@ -18,15 +17,12 @@ import method_report
 import model_report
 import recorded
 from engines import FONT, ROOT, style_sheet
-from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
+from peer_report import BASELINE, ETCD, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
 from recorded import Record
 
-README, CHART = "README.md", "diagrams/bench-summary.svg"
-LESSON = "chapters/17-operations/capacity.md"
-CHART_TITLE = "Speed as a multiple of PostgreSQL's"
+README, LESSON = "README.md", "chapters/17-operations/capacity.md"
 TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
 SCALING, SCALING_TITLE = "diagrams/bench-scale-out.svg", "Throughput of emulated nodes, as a multiple of one node's"
-LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
 NOISE = 1.2  # ratios below this do not repeat
 
 Cells = dict[str, Union[float, str]]  # by column
@@ -34,76 +30,64 @@ Cells = dict[str, Union[float, str]]  # by column
 
 class Row(NamedTuple):
     part: str
-    measure: str  # a pattern, whose groups go into the label
-    label: str
+    measure: str
 
 
-READS = Row("pgbench", "select-only, per second", "reads per second")
-TPCB = Row("pgbench", "tpcb-like, per second", "transactions per second, read committed")
-SERIALIZABLE = Row("pgbench", "serializable, per second", "transactions per second, serializable")
-RETRIED = Row("pgbench", "serializable, % retried", "of these, % retried")
-TPCC = Row("tpcc", "TPC-C, per second", "TPC-C transactions per second")
-LOAD = Row("load", "(.*), total, s", "load and index {}, s")
-UPDATE = Row("update", "(.*), s", "UPDATE of {}, s")
-TPCH = Row("tpch", GEOMETRIC_MEAN, "a query of TPC-H, ms")
-APPLICATION = Row("queries", GEOMETRIC_MEAN, "an application's query, CPU ms")
-FAILOVER = Row("failover", "10 ranges: until writes resume, s", "failover, s")
-PUTS = Row("key-value", "puts per second", "key-value writes per second")
-LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {statistic}, ms")
-             for name in ("read", "commit") for statistic in ("median", "99th percentile")]
-
-HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, UPDATE, TPCH]  # in the chart
-SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, UPDATE, TPCH, APPLICATION, FAILOVER]
-IN_README = "8 clients|^load|^UPDATE"  # a pattern for measures of the part "replicated"
-SECTIONS = {
-    "load": [LOAD],
-    "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
-                 for event in ("until writes resume", "until all have a leader")],
-    "key-value": [PUTS, Row("key-value", "gets per second", "key-value reads per second")],
-    "backup": [Row("backup", name, name) for name in ("full backup, s", "uncompressed dump, s", "restore, s")]}
+# For each table of the page, a pattern for the measures of its part that it shows.
+TABLES = {"replicated": "", "sustained": "", "queries": "", "failover": "resume|00 ranges: until all", "key-value": "",
+          "backup": "^(full backup|uncompressed dump|restore), s", "scale-out": ""}
+WITH_STANDBYS = "replicated", "sustained"
+# The systems that the column "Cairn is" compares, in the tables that have one.
+COMPARED = {"replicated": (THREE_NODES, BASELINE), "queries": (ONE_NODE, BASELINE), "key-value": (THREE_NODES, ETCD)}
+HEADLINES = {"replicated": "^(reads|transactions) per second, 8 clients", "key-value": "^puts"}  # for the README
 
 
-def lookup(record: Record, row: Row) -> tuple[str, Cells]:
-    """The row's label and figures. It has none if it was not recorded."""
-    label, cells = row.label, {}
-    for column, figures in record.get(row.part, {}).get("figures", {}).items():
-        for measure, value in figures.items():
-            if found := re.fullmatch(row.measure, measure):
-                label, cells[column] = row.label.format(*found.groups()), value
-    return label, cells
+def lookup(record: Record, row: Row) -> Cells:
+    """The row's figures. It has none if it was not recorded."""
+    columns = record.get(row.part, {}).get("figures", {})
+    return {column: figures[row.measure] for column, figures in columns.items() if row.measure in figures}
 
 
-def rows_of(record: Record, part: str, pattern: str = "") -> list[Row]:
+def rows_of(record: Record, part: str, pattern: str) -> list[Row]:
     """A row for each recorded measure that contains the pattern."""
-    names = measures(record.get(part, {}).get("figures", {}))
-    return [Row(part, re.escape(name), name) for name in names if re.search(pattern, name)]
+    return [Row(part, name) for name in measures(record.get(part, {}).get("figures", {})) if re.search(pattern, name)]
 
 
 def parts_that_vary(record: Record) -> list[str]:
-    rows = SUMMARY + [row for section in SECTIONS.values() for row in section]
-    rows += rows_of(record, "replicated")
-    return list(dict.fromkeys(row.part for row in rows
-                              for value in lookup(record, row)[1].values() if isinstance(value, str)))
+    return [part for part, pattern in TABLES.items()
+            if any(isinstance(value, str) for row in rows_of(record, part, pattern)
+                   for value in lookup(record, row).values())]
 
 
 def numbers(cells: Cells) -> dict[str, float]:
     return {name: value for name, value in cells.items() if not isinstance(value, str)}
 
 
-def speed(record: Record, row: Row, column: str = THREE_NODES) -> float | None:
-    """As a multiple of PostgreSQL's."""
-    cells = numbers(lookup(record, row)[1])
-    ours, theirs = cells.get(column), cells.get(BASELINE)
-    return advantage(row.label, ours, theirs) if ours and theirs and row != RETRIED else None
+def ends(value: float | str) -> list[float]:
+    return [float(end.replace(",", "")) for end in str(value).split(" to ")]
 
 
-def in_words(factor: float) -> str:
-    times = max(factor, 1 / factor)
-    return "about equal" if times < NOISE else f"{two_digits(times)} times {'faster' if factor > 1 else 'slower'}"
+def speeds(record: Record, row: Row) -> list[float]:
+    """Cairn's speed as a multiple of the other system's, for each end of a range. Empty if the row compares none."""
+    cells, columns = lookup(record, row), COMPARED.get(row.part)
+    if not columns or not cells.keys() >= set(columns):
+        return []
+    ours, theirs = (ends(cells[column]) for column in columns)
+    return [advantage(row.measure, value, other) for value in ours for other in theirs]
 
 
-def cell(cells: Cells, column: str) -> str:
-    value = cells.get(column, "")
+def in_words(factors: list[float]) -> str:
+    """Empty unless all factors agree on which system is faster."""
+    times = sorted(max(factor, 1 / factor) for factor in factors)
+    if times and times[-1] < NOISE:
+        return "about equal"
+    if not times or times[0] < NOISE or min(factors) < 1 < max(factors):
+        return ""
+    span = " to ".join(dict.fromkeys(map(two_digits, (times[0], times[-1]))))
+    return f"{span} times {'faster' if factors[0] > 1 else 'slower'}"
+
+
+def cell(value: float | str) -> str:
     return value if isinstance(value, str) else two_digits(value)
 
 
@@ -113,59 +97,24 @@ def table(rows: list[dict[str, str]]) -> str:
     return markdown([headings, *([row.get(name, "") for name in headings] for row in rows)]) if rows else ""
 
 
-def plain_rows(record: Record, rows: list[Row]) -> list[dict[str, str]]:
-    found = [lookup(record, row) for row in rows]
-    return [{"measure": label} | {column: cell(cells, column) for column in cells} for label, cells in found if cells]
+def page_row(record: Record, row: Row) -> dict[str, str]:
+    names = {BASELINE: f"{BASELINE}, 2 standbys"} if row.part in WITH_STANDBYS else {}
+    cells = {names.get(column, column): cell(value) for column, value in lookup(record, row).items()}
+    return {"measure": row.measure, **cells, "Cairn is": in_words(speeds(record, row))}
 
 
-def all_rows(record: Record, part: str, pattern: str = "") -> list[dict[str, str]]:
-    return plain_rows(record, rows_of(record, part, pattern))
-
-
-def summary_rows(record: Record) -> list[dict[str, str]]:
+def readme_rows(record: Record) -> list[dict[str, str]]:
+    """The headlines, and the best and the worst row of the comparisons with replicated systems."""
+    compared = [row for part in HEADLINES for row in rows_of(record, part, TABLES[part])]
+    means = {row: statistics.geometric_mean(factors) for row in compared if (factors := speeds(record, row))}
+    extremes = min(means.values(), default=0), max(means.values(), default=0)
     rows = []
-    for row in SUMMARY:
-        label, cells = lookup(record, row)
-        factor = speed(record, row)
-        cpu = lookup(record, row._replace(measure=row.measure.replace("per second", "CPU µs")))[1]
-        has_cpu = "per second" in row.measure and cpu
-        if cells:
-            rows.append({"measure": label, **{name: cell(cells, name) for name in (ONE_NODE, THREE_NODES, BASELINE)},
-                         "3 nodes are": in_words(factor) if factor else "",
-                         "CPU for each, µs: busiest of 3 / PostgreSQL":
-                         f"{cell(cpu, THREE_NODES)} / {cell(cpu, BASELINE)}" if has_cpu else ""})
+    for row in compared:
+        if means.get(row) in extremes or re.search(HEADLINES[row.part], row.measure):
+            ours, theirs = (cell(lookup(record, row)[column]) for column in COMPARED[row.part])
+            rows.append({"measure": f"etcd's {row.measure}" if row.part == "key-value" else row.measure, "Cairn": ours,
+                         "PostgreSQL or etcd": theirs, "Cairn is": in_words(speeds(record, row))})
     return rows
-
-
-def replicated_rows(record: Record, pattern: str = "") -> list[dict[str, str]]:
-    rows = []
-    for row in rows_of(record, "replicated", pattern):
-        (cells,), factor = plain_rows(record, [row]), speed(record, row)
-        cells[f"{BASELINE}, 2 standbys"] = cells.pop(BASELINE)
-        rows.append(cells | {"Cairn is": in_words(factor) if factor else ""})
-    return rows
-
-
-def query_speeds(record: Record) -> list[float]:
-    ours, theirs = (numbers(record["tpch"]["figures"][column]) for column in (THREE_NODES, BASELINE))
-    return [theirs[query] / ours[query] for query in theirs if query in ours]
-
-
-def load_details(record: Record) -> str:
-    copy, *builds = (speed(record, Row("load", f".*, {step}, s", step), ONE_NODE)
-                     for step in ("COPY", "primary key", "index on an integer", "unique index on text"))
-    if not copy or not all(builds):
-        return ""
-    times = [1 / factor for factor in builds if factor]
-    return textwrap.fill(f"On one node, COPY takes {two_digits(1 / copy)} times as long as PostgreSQL's, and the key "
-                         f"and each index {two_digits(min(times))} to {two_digits(max(times))} times.", 140)
-
-
-def tpch_details(record: Record) -> str:
-    if not speed(record, TPCH):
-        return ""
-    speeds = query_speeds(record)
-    return f"The TPC-H queries whose times repeat range from {in_words(min(speeds))} to {in_words(max(speeds))}."
 
 
 def svg_head(title: str, width: int, height: int) -> list[str]:
@@ -198,7 +147,7 @@ def timeline(series: dict[str, str]) -> str:
 
 def speedups(record: Record, part: str, measure: str) -> dict[int, float]:
     """The rate of each size of cluster, as a multiple of one node's."""
-    rates = numbers(lookup(record, Row(part, measure, measure))[1])
+    rates = numbers(lookup(record, Row(part, measure)))
     return {int(column.split()[1]): rate / rates[ONE_NODE] for column, rate in rates.items() if ONE_NODE in rates}
 
 
@@ -231,31 +180,6 @@ def scaling_chart(record: Record) -> str:
     return "\n".join([*lines, "</svg>", ""])
 
 
-def chart(record: Record) -> str:
-    colours = {ONE_NODE: "lightblue", THREE_NODES: "palegreen"}
-    bars = {lookup(record, row)[0].removesuffix(", s").removesuffix(", ms").replace(" per second", ""):
-            {column: factor for column in colours if (factor := speed(record, row, column))} for row in HEADLINES}
-    bars = {label: factors for label, factors in bars.items() if factors}
-    unit = BAR_WIDTH / max([1.0, *(factor for factors in bars.values() for factor in factors.values())])
-    width, bottom, parity = LABEL_WIDTH + BAR_WIDTH + 50, 34 + ROW_HEIGHT * len(bars), LABEL_WIDTH + round(unit)
-    lines = [*svg_head(CHART_TITLE, width, bottom + 22),
-             f'<path d="M{parity} 30V{bottom}" stroke="slategray" stroke-dasharray="3 3"/>',
-             f'<text x="{parity}" y="{bottom + 14}" text-anchor="middle">{BASELINE}</text>']
-
-    def bar(x: int, y: int, length: int, column: str, text: str) -> list[str]:
-        return [f'<rect x="{x}" y="{y}" width="{length}" height="{BAR_HEIGHT}" fill="{colours[column]}" '
-                'stroke="slategray"/>', f'<text x="{x + length + 5}" y="{y + 10}" font-size="11">{text}</text>']
-
-    for place, column in enumerate(colours):
-        lines += bar(LABEL_WIDTH + 130 * place, 10, BAR_HEIGHT, column, column)
-        for y, factors in zip(range(34 + BAR_HEIGHT * place, bottom, ROW_HEIGHT), bars.values()):
-            if column in factors:
-                lines += bar(LABEL_WIDTH, y, round(factors[column] * unit), column, two_digits(factors[column]))
-    lines += [f'<text x="{LABEL_WIDTH - 8}" y="{y}" text-anchor="end">{escape(label)}</text>'
-              for y, label in zip(range(49, bottom, ROW_HEIGHT), bars)]
-    return "\n".join([*lines, "</svg>", ""])
-
-
 def with_blocks(text: str, blocks: dict[str, list[str]]) -> str:
     for name, paragraphs in blocks.items():
         before, opening, rest = text.partition(f"<!-- bench: {name} -->\n")
@@ -271,24 +195,19 @@ def files(record: Record, root: Path) -> dict[str, str]:
     model = [each(record["model"], record["calibration"])
              for each in (model_report.rates, model_report.caption) if "model" in record]
     speedup = [table(speedup_rows(record))]
-    blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
-    blocks |= {"load-sizes": [table(all_rows(record, "load-sizes", "total|memory"))], "sustained": [], "scale-out": []}
-    blocks["replicated"] = [table(replicated_rows(record))]
-    blocks["load"].append(load_details(record))
-    charts = {CHART: chart(record)}
+    blocks = {part: [table([page_row(record, row) for row in rows_of(record, part, pattern)]),
+                     method_report.caption(record, part)] for part, pattern in TABLES.items()}
+    blocks["machine"] = [f"The machine has {method_report.first_machine(record)}."]
+    charts = {}
     if "sustained" in record:
         charts[TIMELINE] = timeline(record["sustained"]["series"])
-        blocks["sustained"] = [table(all_rows(record, "sustained")), f"![{TIMELINE_TITLE}](../../{TIMELINE})"]
+        blocks["sustained"].append(f"![{TIMELINE_TITLE}](../../{TIMELINE})")
     if "scale-out" in record:
         charts[SCALING] = scaling_chart(record)
-        blocks["scale-out"] = [table(all_rows(record, "scale-out")), f"![{SCALING_TITLE}](../../{SCALING})"]
-    for part, paragraphs in blocks.items():
-        paragraphs.insert(1, method_report.caption(record, part))
-    blocks |= {"runs": method_report.paragraphs(record),
-               "summary": [table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})", tpch_details(record)]}
+        blocks["scale-out"].append(f"![{SCALING_TITLE}](../../{SCALING})")
     return {PAGE: with_blocks((root / PAGE).read_text(), blocks), **charts,
             LESSON: with_blocks((root / LESSON).read_text(), {"model": model, "scale-out": speedup}),
-            README: with_blocks((root / README).read_text(), {"summary": [table(replicated_rows(record, IN_README))]})}
+            README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record))]})}
 
 
 def write(record: Record, root: Path = Path(ROOT)) -> None:

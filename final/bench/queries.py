@@ -19,7 +19,7 @@ from typing import Iterator
 
 from cairntest import pgwire, processes
 from cairntest.postgres import Postgres
-from peer_report import BASELINE, ONE_NODE, Results, with_geometric_mean
+from peer_report import BASELINE, ONE_NODE, Results
 from peer_servers import Samples, Server
 
 FILES = Path(__file__).with_suffix("")
@@ -31,6 +31,8 @@ RUNS = 3  # the third finds its rows in the cache
 SHORT_S, SHORT_REPEATS, TIMEOUT_S = 0.005, 5, 1800
 USER_IDS = ",".join(str(i * 7919 % 99000 + 1) for i in range(1000))
 FLOAT_OIDS = 700, 701
+BOUND_VALUE = re.compile(r"([=<>] |LIKE |LIMIT |OFFSET )(?:'([^']*)'|(\d+)\b)")
+STYLES = {"literals": False, "bound parameters": True}
 
 # For each constant of sql_planner_cost.c: a query that counts the operations it repeats, and a part of its plan.
 # A subquery hides a bound from the planner, which then prefers the index.
@@ -50,6 +52,16 @@ CALIBRATION = {
 }
 
 
+def with_parameters(query: str) -> tuple[str, list[str]]:
+    """Replaces the operands of comparisons, LIKE, LIMIT and OFFSET with $1, $2 and so on. Returns their values too."""
+    values: list[str] = []
+
+    def parameter(found: re.Match[str]) -> str:
+        values.append(found[3] or found[2])
+        return f"{found[1]}${len(values)}"
+    return BOUND_VALUE.sub(parameter, query), values
+
+
 @dataclass
 class Session:
     connection: pgwire.Connection
@@ -58,15 +70,22 @@ class Session:
     def cpu_s(self) -> float:
         return time.clock_gettime(~self.pid << 3 | 2)  # Linux's encoding of clock_getcpuclockid
 
-    def measure(self, query: str, runs: int = RUNS) -> tuple[float, pgwire.Result]:
-        writes = bool(re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE))
-        script = f"BEGIN; {query}\n; ROLLBACK" if writes else query
+    def run(self, query: str, values: list[str]) -> pgwire.Result:
+        if not re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE):
+            return self.connection.query(query, *values)
+        self.connection.query("BEGIN")
+        result = self.connection.query(query, *values)
+        self.connection.query("ROLLBACK")
+        return result
+
+    def measure(self, query: str, runs: int = RUNS, binds: bool = False) -> tuple[float, pgwire.Result]:
+        text, values = with_parameters(query) if binds else (query, [])
         times: list[float] = []
         for _ in range(runs):
             repeats = SHORT_REPEATS if times and min(times) < SHORT_S else 1
             start = self.cpu_s()
             for _ in range(repeats):
-                result = self.connection.run(script)[writes]
+                result = self.run(text, values)
             time.sleep(0.002)  # the clock of another process advances when that process blocks
             times.append((self.cpu_s() - start) / repeats)
         return min(times), result
@@ -99,13 +118,13 @@ def answer(query: str, result: pgwire.Result) -> tuple[str, list[str]]:
     return result.tag, rows if ordered and rest.count("(") == rest.count(")") else sorted(rows)
 
 
-def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain: bool) -> Results:
+def compare(cairn: Session, postgres: Session, queries: dict[str, str], binds: bool, explain: bool = False) -> Results:
     times: Results = {ONE_NODE: {}, BASELINE: {}}
     ratios, wrong = [], []
     print("| query | Cairn, ms | PostgreSQL, ms | Cairn / PostgreSQL |\n|---|---:|---:|---:|")
     for name, query in queries.items():
-        theirs, expected = postgres.measure(query)
-        ours, found = cairn.measure(query)
+        theirs, expected = postgres.measure(query, binds=binds)
+        ours, found = cairn.measure(query, binds=binds)
         ratios.append(ours / theirs)
         times[ONE_NODE][f"{name}, ms"], times[BASELINE][f"{name}, ms"] = 1000 * ours, 1000 * theirs
         print(f"| {name} | {1000 * ours:.2f} | {1000 * theirs:.2f} | {ratios[-1]:.1f} |", flush=True)
@@ -154,10 +173,12 @@ def sessions(keep: str | None = None) -> Iterator[tuple[Session, Session]]:
 
 
 def sample(samples: Samples, options: argparse.Namespace) -> None:
+    queries = sections(FILES / "application.sql")
     with sessions() as (cairn, postgres):
         for _ in range(options.steady_rounds):
-            for column, times in compare(cairn, postgres, sections(FILES / "application.sql"), explain=False).items():
-                samples.keep(column, with_geometric_mean(times))
+            for style, binds in STYLES.items():
+                for column, times in compare(cairn, postgres, queries, binds).items():
+                    samples.keep(column, {f"a query with {style}, CPU ms": statistics.geometric_mean(times.values())})
 
 
 def main() -> None:
@@ -165,6 +186,7 @@ def main() -> None:
     parser.add_argument("names", nargs="*", help="run only these queries")
     parser.add_argument("--file", type=Path, default=FILES / "application.sql", help="another file of queries")
     parser.add_argument("--keep", metavar="DIR", help="keep the loaded data there for later runs")
+    parser.add_argument("--parameters", action="store_true", help="send the queries' values as bound parameters")
     parser.add_argument("--explain", action="store_true", help="also print Cairn's plans")
     parser.add_argument("--calibrate", action="store_true", help="measure the planner's cost constants instead")
     options = parser.parse_args()
@@ -175,7 +197,8 @@ def main() -> None:
         if options.calibrate:
             calibrate(cairn, postgres)
         else:
-            compare(cairn, postgres, {name: queries[name] for name in options.names or queries}, options.explain)
+            selected = {name: queries[name] for name in options.names or queries}
+            compare(cairn, postgres, selected, options.parameters, options.explain)
 
 
 if __name__ == "__main__":

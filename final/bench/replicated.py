@@ -1,8 +1,8 @@
 """The workload that compares three nodes with a PostgreSQL primary and two standbys. Clients use the leader."""
 from argparse import Namespace
 
-from peer_servers import Server
-from peer_workloads import pgbench_check, pgbench_load, pgbench_run
+from peer_servers import ENV, SERIALIZABLE, Server
+from peer_workloads import pgbench_check, pgbench_load, pgbench_text, rate_and_count
 from ranges import timed
 
 EVENTS = "CREATE TABLE events (id bigserial PRIMARY KEY, account int, note text); CREATE INDEX ON events (account)"
@@ -11,13 +11,16 @@ INSERT INTO events (account, note) VALUES (:account, md5(:account::text));
 """
 
 
-def measure_rate(server: Server, options: Namespace, measure: str, script: str, connections: int) -> int:
-    """Returns the number of transactions, including those of the warm-up."""
+def measure_rate(server: Server, options: Namespace, measure: str, script: str, connections: int,
+                 env: dict[str, str] = ENV) -> int:
+    """Returns the number of successful transactions, including those of the warm-up."""
+    def run_for(seconds: int) -> tuple[float, int]:
+        return rate_and_count(pgbench_text(node, script, seconds, connections, "--max-tries=0", env=env))
+
     server.await_idle()
-    seconds = options.seconds if script == "select-only" else options.write_seconds
     with server.one_node(leads=True) as node:
-        _, warm_up = pgbench_run(node, script, options.warm_seconds, connections)
-        per_second, count = pgbench_run(node, script, seconds, connections)
+        _, warm_up = run_for(options.warm_seconds)
+        per_second, count = run_for(options.seconds if script == "select-only" else options.write_seconds)
     server.record(f"{measure} per second, {connections} {'client' if connections == 1 else 'clients'}", per_second)
     return warm_up + count
 
@@ -39,6 +42,7 @@ def run(server: Server, options: Namespace) -> None:
 
     measure_rate(server, options, "reads", "select-only", 8)
     transactions = sum(measure_rate(server, options, "transactions", "tpcb-like", clients) for clients in (1, 8))
+    transactions += measure_rate(server, options, "serializable transactions", "tpcb-like", 8, SERIALIZABLE)
     inserts = measure_rate(server, options, "inserts", INSERT_SCRIPT, 32)
     pgbench_check(server, options.scale, transactions, 0)
     server.expect("SELECT count(*) FROM events", inserts)

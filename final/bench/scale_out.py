@@ -79,10 +79,10 @@ def measure(server: Server, workload: str, client: Client, options: Namespace) -
     """Samples the middle of a run, when all clients are connected. Returns the transactions of the whole run."""
     first = server.counters()
     with ThreadPoolExecutor(len(server.ports)) as pool:
-        runs = start_clients(pool, server, client, 2 * options.warm_seconds + options.capacity_seconds + 1)
+        runs = start_clients(pool, server, client, 2 * options.warm_seconds + options.seconds + 1)
         time.sleep(2 * options.warm_seconds)
         began, used_s, called, counted = time.monotonic(), loop_times_s(server), loop_calls(server), server.counters()
-        time.sleep(options.capacity_seconds)
+        time.sleep(options.seconds)
         emulated_s = (time.monotonic() - began) / SLOWDOWN
         busy = [100 * (now - then) / emulated_s for now, then in zip(loop_times_s(server), used_s)]
         calls, counts = loop_calls(server) - called, server.counters() - counted

@@ -23,7 +23,7 @@ def tpcb(server: Server, options: Namespace) -> None:
     pgbench_load(server, scale)
     server.settle()
     directory = Path(temporary_directory())
-    with server.one_node() as node:
+    with server.one_node(leads=True) as node:
         # The extra second keeps the end of the run out of the last one that is counted.
         text = pgbench_text(node, "tpcb-like", seconds + 1, CONNECTIONS, "--log", f"--log-prefix={directory}/log")
     pgbench_check(server, scale, rate_and_count(text)[1], 0)

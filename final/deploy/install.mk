@@ -5,7 +5,7 @@
 PREFIX ?= /usr/local
 INSTALL_ROOT = $(call expand_home,$(DESTDIR))$(call expand_home,$(PREFIX))
 LIBCAIRN_FILES := include/cairn.h lib/$(LIBCAIRN) lib/$(LIBCAIRN_LINK) lib/pkgconfig/cairn.pc
-PICTURES := bench-scale-out bench-summary bench-sustained layers query-flow request-path topology
+PICTURES := bench-scale-out bench-sustained layers query-flow request-path topology
 DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md) chapters/glossary.md \
         tests/sql/minor-differences.md $(PICTURES:%=diagrams/%.svg)
 INSTALLED = $(LIBCAIRN_FILES) $(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS)))

@@ -173,8 +173,10 @@ def the_published_figures_are_those_recorded():
 
     for path, text in publish.files(recorded.load(), Path(ROOT)).items():
         assert Path(ROOT, path).read_text() == text, f"{path} is stale; run tests/python final/bench/publish.py"
-    machines = {recorded.load()[row.part]["machine"] for row in publish.SUMMARY}
-    equal(1, len(machines), f"machines in one table: {machines}")
+    machines = {recorded.load()[part]["machine"] for part in publish.TABLES}
+    equal(1, len(machines), f"machines on one page: {machines}")
+    builds = {recorded.load()[part]["build"] for part in publish.TABLES}
+    equal(1, len(builds), f"builds on one page: {builds}")
 
 
 @test
@@ -182,26 +184,37 @@ def only_figures_that_were_measured_and_repeat_are_published():
     sys.path.append(f"{ROOT}/final/bench")
     import publish
 
-    def part(**figures):
-        columns = {"one": "Cairn, 1 node", "three": "Cairn, 3 nodes", "other": "PostgreSQL"}
-        return {"method": "One round.", "machine": "2 cores", "figures": {columns[k]: v for k, v in figures.items()}}
+    def part(ours, theirs, other="PostgreSQL"):
+        return {"method": "One round.", "machine": "2 cores", "figures": {"Cairn, 3 nodes": ours, other: theirs}}
 
-    rate, cpu, total = "tpcb-like, per second", "tpcb-like, CPU µs", "30 MB, total, s"
-    record = {"pgbench": part(one={rate: 900}, three={rate: 500, cpu: 410}, other={rate: 1000, cpu: 300}),
-              "load": part(one={total: 4}, three={total: "5 to 9"}, other={total: 2}),
-              "replicated": part(three={"load, s": 3, "DELETE, s": 1}, other={"load, s": 1.5, "DELETE, s": 1})}
+    reads, inserts = "reads per second, 8 clients", "inserts per second"
+    record = {"replicated": part({"load, s": 3, reads: 90, inserts: 300, "DELETE, s": 1, "UPDATE, s": "5 to 9"},
+                                 {"load, s": 1.5, reads: 100, inserts: 100, "DELETE, s": 1, "UPDATE, s": 1}),
+              "key-value": part({"puts per second": 20}, {"puts per second": 10}, "etcd, 3 nodes")}
     files = publish.files(record, Path(ROOT))
     page = files[publish.PAGE]
-    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | 5 to 9 | 2 |")
-    assert "COPY takes" not in page and "reads per second" not in page, page
-    within(page, "| DELETE, s | 1 | 1 | about equal |")
-    within(files[publish.README], "PostgreSQL, 2 standbys", "| load, s | 3 | 1.5 | 2 times slower |")
-    equal(["0.9", "0.5"], re.findall(r">(0\.\d)</text>", files[publish.CHART]))
-    equal(["load"], publish.parts_that_vary(record))
+    within(page, "PostgreSQL, 2 standbys", "| DELETE, s | 1 | 1 | about equal |",
+           "| load, s | 3 | 1.5 | 2 times slower |")
+    assert "full backup, s" not in page, page
+    worst, best = "| UPDATE, s | 5 to 9 | 1 | 5 to 9 times slower |", f"| {inserts} | 300 | 100 | 3 times faster |"
+    within(files[publish.README], worst, best, f"| {reads} | 90 |",
+           "| etcd's puts per second | 20 | 10 | 2 times faster |")
+    assert "DELETE, s" not in files[publish.README]
+    equal(["replicated"], publish.parts_that_vary(record))
     for program, is_first_round, is_repeated in (b"a", True, False), (b"a", False, False), (b"a", True, True), \
             (b"a", False, True), (b"b", True, False):
-        record["load"] |= publish.recorded.attempt(record["load"], program, is_first_round)
+        record["key-value"] |= publish.recorded.attempt(record["key-value"], program, is_first_round)
         equal(is_repeated, "This part was repeated" in publish.files(record, Path(ROOT))[publish.PAGE])
+
+
+@test
+def the_queries_of_the_application_get_parameters_only_for_values():
+    sys.path.append(f"{ROOT}/final/bench")
+    import queries
+
+    equal(("SELECT 1 FROM t WHERE a >= $1 AND b <> $2 AND c > date '2020-01-01' ORDER BY 1 LIMIT $3", ["5", "x", "20"]),
+          queries.with_parameters("SELECT 1 FROM t WHERE a >= 5 AND b <> 'x' AND c > date '2020-01-01' "
+                                  "ORDER BY 1 LIMIT 20"))
 
 
 @slow
