@@ -19,6 +19,8 @@ void sql_batch_init(struct sql_batch *batch, struct arena *arena, const enum sql
                     uint32_t column_count, uint32_t capacity);
 /* Sets row_count and selects all of them. */
 void sql_batch_set_rows(struct sql_batch *batch, uint32_t row_count);
+/* The total length of the row's variable-length values. */
+uint64_t sql_batch_text_bytes(const struct sql_batch *batch, uint32_t row);
 /* 53200 if one row has more text than `budget` allows in all. Its columns may share one value; who
  * makes a message or an entry of the row copies that for each. */
 enum status sql_batch_check_width(const struct sql_batch *batch, const struct budget *budget,

@@ -73,6 +73,7 @@ enum status sql_bind(struct sql_build *build, const struct sql_catalog *catalog,
     (*out)->subquery_count = binder.subquery_count;
     (*out)->effects = binder.effects.level;
     (*out)->calls_volatile_routine = binder.calls_volatile_routine;
+    (*out)->calls_set_config = binder.effects.calls_set_config;
     (*out)->accesses = binder.accesses;
     (*out)->access_count = binder.access_count;
     (*out)->writes = binder.writes;

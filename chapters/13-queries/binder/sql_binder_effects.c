@@ -81,6 +81,7 @@ void bind_effects_of_call(struct binder *binder, const struct sql_expr *call) {
     } else if (is_volatile &&
                !calls(call, " random gen_random_bytes gen_random_uuid clock_timestamp ")) {
         binder->calls_volatile_routine |= calls(call, " pg_notify ");
+        binder->effects.calls_set_config |= calls(call, " set_config ");
         raise_level(binder, SQL_EFFECTS_ROW_BY_ROW);
     }
 }

@@ -60,6 +60,7 @@ struct bind_effects {
     struct sequence_use *sequences;
     uint32_t sequence_count;
     uint32_t nextval_calls;
+    bool calls_set_config;
 };
 
 struct binder {

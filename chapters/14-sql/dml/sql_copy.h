@@ -10,7 +10,7 @@
 #include "sql_prepared.h"
 
 /* Reads the options and tells the client to begin. Once: a statement that is repeated goes on with
- * context->frame.copy. */
+ * context->frame.copy, or fails with 40001 if it would now send other columns. */
 enum status sql_copy_start(struct sql_context *context, const struct sql_execution_request *request,
                            struct sql_error *error) MUST_CHECK;
 /* The statement has ended with this status, and perhaps a tag. If it was a COPY, so is its tag. */

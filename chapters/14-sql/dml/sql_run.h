@@ -41,8 +41,10 @@ struct sql_subqueries *sql_run_subqueries(struct sql_run *run);
 /* Reads the first rows, if there are any, and gives them at the next call: they are those that
  * there are now. */
 enum status sql_run_look(struct sql_run *run, struct sql_error *error) MUST_CHECK;
-/* Before the first sql_run_next: reads rows and keeps them, until it has `max_rows` or about a
- * megabyte. UINT64_MAX: all of them. 53200. */
+/* Before the first sql_run_next: reads all rows and keeps them. 53200. */
+enum status sql_run_keep_all(struct sql_run *run, struct sql_error *error) MUST_CHECK;
+/* The same, but it stops once it has `max_rows`, or about a megabyte in several rows. It stops
+ * sooner if the rows would take much of the memory that the statement has left. */
 enum status sql_run_read_ahead(struct sql_run *run, uint64_t max_rows,
                                struct sql_error *error) MUST_CHECK;
 /* Are all rows kept? Then it needs no transaction any more, and can go anywhere. */

@@ -190,7 +190,7 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
     request.max_rows = keep_all ? 0 : 1; /* FETCH may stop after any row */
     TRY(sql_statement_authorize(session, request.prepared, error));
     TRY(start_run(session, &request, &portal->run, error));
-    if (keep_all) return sql_run_read_ahead(portal->run, UINT64_MAX, error);
+    if (keep_all) return sql_run_keep_all(portal->run, error);
     if (request.prepared->bound->effects != SQL_EFFECTS_NONE) /* they belong to FETCH */
         return sql_statement_take_snapshot(&session->context, portal->run, error);
     TRY(sql_run_look(portal->run, error));

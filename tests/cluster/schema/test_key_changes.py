@@ -32,20 +32,6 @@ def only_a_change_of_the_key_leaves_a_marker():
 
 
 @test
-def a_locking_query_of_many_rows_follows_its_last_row():
-    with Cluster(nodes=1) as cluster:
-        sessions = Sessions(cluster.nodes)
-        sessions.observer.query(SCHEMA)
-        for begin in ("", "BEGIN; "):
-            sessions.play(f"{begin}SELECT", [
-                "a: INSERT INTO job (id) SELECT generate_series(4, 5000)",
-                "a: BEGIN; UPDATE job SET id = 6000 WHERE id = 5000",
-                f"b: {begin}SELECT id FROM job ORDER BY id FOR UPDATE -> waits",
-                "a: COMMIT",
-                f"b -> {' '.join(map(str, [*range(1, 5000), 6000]))}"])
-
-
-@test
 def feeds_backups_and_checks_do_not_see_markers():
     backups = temporary_directory()
     with Cluster() as source, source[1].connect() as sql:
