@@ -39,9 +39,21 @@ def is_one_of_two_changes(history, transaction):
         any(call.step.is_change for call in history.beside(transaction))
 
 
+def meets_outdated_definition(history, transaction):
+    """Another session has changed the table before, and a statement after the transaction's first notices."""
+    begin = transaction.calls[0]
+    changes = [call.step for call in history.calls
+               if call.step.is_change and call.last_round < begin.sent and call.step.session != transaction.session]
+    return transaction.is_strict and any(
+        call.sqlstate == "40001" and "schema change" in call.answer.message and
+        any(call.step.has(table) and change.has(table) for table in history.schedule.tables for change in changes)
+        for call in transaction.calls[2:])
+
+
 RETRIES = {
     "a forced transfer fails the holder of a row lock": may_have_lost_lock,
     "above READ COMMITTED, a conflict gives 40001": is_strict_beside_writer,
+    "above READ COMMITTED, only the first statement is repeated": meets_outdated_definition,
     "of two schema changes, one in a block may fail": is_one_of_two_changes,
 }
 
@@ -314,10 +326,17 @@ def deferred_check_locks_at_once(d):
 
 
 def unchanged_key_is_not_checked(d):
-    """PostgreSQL checks it if the transaction has written the row before."""
-    has_written = any(step.has("(INTO|UPDATE) child") for step in d.own_steps[:-1])
-    return d.only_postgres_waits and d.step.has("child .*SET (n|id) ") and has_written and d.blocker_has(
-        lambda step: step.has("^LOCK parent IN (ACCESS )?EXCLUSIVE|FROM parent.* FOR UPDATE") or step.is_change)
+    """PostgreSQL checks it if the transaction has written the row before. The check may wait, or be waited for."""
+    def checks_again(steps):
+        return steps[-1].has("child .*SET (n|id) ") and any(step.has("(INTO|UPDATE) child") for step in steps[:-1])
+
+    def excludes_check(step):
+        return step.has("^LOCK parent IN (ACCESS )?EXCLUSIVE|FROM parent.* FOR UPDATE") or step.is_change
+
+    blocker_has_checked = any(checks_again(blocker.steps_until(call.sent))
+                              for blocker in d.blockers for call in blocker.calls if call.sent <= d.round)
+    return (d.only_postgres_waits and checks_again(d.own_steps) and d.blocker_has(excludes_check)) or (
+        (d.only_postgres_waits or d.step.has("SKIP LOCKED")) and excludes_check(d.step) and blocker_has_checked)
 
 
 def referenced_key_is_refused_at_once(d):
