@@ -65,8 +65,9 @@ def reason_to_retry(history, call):
 def obeys_running_change(history, call):
     """The writer's row violates a constraint that an online change is adding, and may yet undo."""
     change = history.source_of_violation(call)
+    takes_snapshot = call.transaction.calls[1] if call.transaction.is_strict and change else call
     return bool(change) and not change.transaction.is_block and call.step.locks_rows and \
-        change.sent <= call.last_round and call.sent <= change.last_round
+        change.sent <= call.last_round and takes_snapshot.sent <= change.last_round
 
 
 def constraint_is_enforced_early(d):
@@ -305,6 +306,17 @@ def write_locks_every_key(d):
         lambda step: step.has("INSERT|DELETE|SET (id|tag|parent)"))
 
 
+def unchecked_key_closes_cycle(d):
+    """A write waits for one unique key while it holds another, which its blocker then wants."""
+    running = d.history.running_in(d.round)
+    inserts = [call for call in running if call.step.has("INSERT|SET (id|tag)")]
+    has_victim = any(call.state(d.round) == "40P01" for call in running)
+    return has_victim and not d.is_replay and any(
+        waiter.sent < d.round and holder.transaction in waiter.blockers.get(waiter.sent, ()) and
+        waiter.step.has("^INSERT INTO parent") and holder.step.has("(INTO|UPDATE) parent")
+        for waiter in inserts for holder in inserts)
+
+
 def duplicates_share_an_entry(d):
     is_building = any(call.step.has("UNIQUE") for call in d.history.running_in(d.round))
     return d.only_cairn_waits and is_building and d.step.locks_rows and d.blocker_has(
@@ -400,6 +412,7 @@ DIFFERENCES = {
     "a restarted statement does not lock a row that has moved": restart_locks_no_moved_row,
     "a row that no longer matches does not stay locked": unmatched_row_is_not_locked,
     "a write locks all its unique keys before it checks any": write_locks_every_key,
+    "a write that locks several unique keys can deadlock": unchecked_key_closes_cycle,
     "during a unique build, writers of one value wait for each other": duplicates_share_an_entry,
     "a deferred check locks the other table at the statement": deferred_check_locks_at_once,
     "an unchanged foreign key is not checked": unchanged_key_is_not_checked,
