@@ -149,3 +149,21 @@ TEST("4", 0, a_ring_that_has_fallen_quiet_forgets) {
     assert_int_equal(RECENT_CHANGED, ask(recent, "k", NULL, 1000));
     recent_writes_free(recent);
 }
+
+TEST("4", 0, a_write_above_a_ticket_of_this_term_is_never_missed) {
+    struct span k = span_point(0, SLICE_LITERAL("k")), other = span_point(0, SLICE_LITERAL("x"));
+    struct recent_writes *recent = recent_writes_new(2);
+    recent_writes_enter_term(recent, 1, 1000); /* a bound that is far above the tickets */
+    recent_writes_add(recent, SLICE_LITERAL("k"), 110);
+    assert_true(recent_writes_may_follow(recent, &k, 109));
+    assert_false(recent_writes_may_follow(recent, &k, 110));
+    assert_false(recent_writes_may_follow(recent, &other, 109));
+    recent_writes_add(recent, SLICE_LITERAL("a"), 111);
+    recent_writes_add(recent, SLICE_LITERAL("b"), 112); /* takes the place of k */
+    assert_true(recent_writes_may_follow(recent, &k, 109));
+    assert_false(recent_writes_may_follow(recent, &k, 110));
+    recent_writes_forget(recent, 120);
+    assert_true(recent_writes_may_follow(recent, &k, 119));
+    assert_false(recent_writes_may_follow(recent, &k, 120));
+    recent_writes_free(recent);
+}
