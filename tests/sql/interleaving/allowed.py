@@ -332,9 +332,10 @@ def deferred_check_locks_at_once(d):
     def locks_table(step):
         return step.has("^LOCK .* IN (ACCESS )?EXCLUSIVE")
 
+    checking_write = "(INTO|UPDATE) child" if d.step.has("parent") else "(DELETE FROM|UPDATE) parent"
     return d.only_cairn_waits and is_deferred and (
         (writes(d.step) and d.blocker_has(lambda step: locks_table(step) or step.is_change)) or
-        (locks_table(d.step) and d.step.has("parent") and d.blocker_has(lambda step: step.has("(INTO|UPDATE) child"))))
+        (locks_table(d.step) and d.step.has("parent|child") and d.blocker_has(lambda step: step.has(checking_write))))
 
 
 def unchanged_key_is_not_checked(d):
