@@ -141,11 +141,23 @@ def began_behind_table_lock(d):
         step.is_change or step.has(STRONG_LOCK) for holder in holders for step in holder.steps_until(d.call.sent))
 
 
+def replaces_row(transaction):
+    """It inserts a key that it has deleted."""
+    deleted = set()
+    for call in transaction.calls:
+        if call.step.has("^DELETE") and call.answer and not call.sqlstate:
+            deleted |= {(call.step.text.split()[2], str(row[0])) for row in call.answer.rows}
+        elif any(call.step.has(rf"^INSERT INTO {table} .*\({key},") for table, key in deleted):
+            return True
+    return False
+
+
 def gets_newer_snapshot(d):
-    """By a restart, or because a lock moves the snapshot. The replay must then give Cairn's answer."""
+    """By a restart, because a lock moves the snapshot, or because a row was replaced under its key.
+    The replay must then give Cairn's answer."""
     beside = d.history.beside(d.call.transaction)
     has_reason = d.step.has(r"LATERAL|IN \(SELECT|SELECT sum| o ") or any(
-        call.step.has("SET id =|^WITH gone") for call in beside)
+        call.step.has("SET id =|^WITH gone") or replaces_row(call.transaction) for call in beside)
     return d.call.sent < d.round and (has_reason or began_behind_table_lock(d)) and not d.is_replay
 
 
