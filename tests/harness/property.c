@@ -138,8 +138,9 @@ bool property_draw_more(size_t done, size_t most, int loop) {
 }
 
 static void *own(void *block) {
-    owned.blocks = realloc(owned.blocks, (owned.count + 1) * sizeof(void *));
-    if (!owned.blocks) abort();
+    void **blocks = realloc(owned.blocks, (owned.count + 1) * sizeof(void *));
+    if (!blocks) abort();
+    owned.blocks = blocks;
     return owned.blocks[owned.count++] = block;
 }
 

@@ -78,6 +78,7 @@ static void expect_failure(const char *victim, const char *first, const char *se
     snprintf(command, sizeof(command),
              "CAIRN_VICTIMS=1 CAIRN_RESULT= CAIRN_TEST_LIMIT= '%s' %s 2>&1", harness_program(),
              victim);
+    /* NOLINTNEXTLINE(bugprone-command-processor): the shell sets the victim's environment */
     FILE *pipe = popen(command, "r");
     assert_non_null(pipe);
     output[fread(output, 1, sizeof(output) - 1, pipe)] = '\0';

@@ -168,7 +168,8 @@ bool cli_shape_read(const struct cli_dir *dir, struct cli_shape *out) {
     FILE *file = fopen(shape_path(dir, path), "re");
     if (file == NULL) return false;
     *out = (struct cli_shape){0};
-    int fields = fscanf(file, "nodes=%u port=%u founders=%u founded=%u gateway_mask=%x",
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the widths bar overflow */
+    int fields = fscanf(file, "nodes=%9u port=%9u founders=%9u founded=%9u gateway_mask=%8x",
                         &out->nodes, &out->port, &out->founders, &out->founded, &out->gateway_mask);
     if (fields == 2) out->founders = out->nodes;
     read_flags(file, &out->flags);
