@@ -167,3 +167,15 @@ TEST("4", 0, a_write_above_a_ticket_of_this_term_is_never_missed) {
     assert_false(recent_writes_may_follow(recent, &k, 120));
     recent_writes_free(recent);
 }
+
+TEST("4", 0, the_bound_after_a_merge_does_not_count_as_a_write) {
+    struct span k = span_point(0, SLICE_LITERAL("k"));
+    struct recent_writes *recent = recent_writes_new(8);
+    recent_writes_enter_term(recent, 1, 100);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 110);
+    recent_writes_raise_bound(recent, 1000);
+    assert_int_equal(RECENT_UNKNOWN, ask(recent, "x", NULL, 999));
+    assert_true(recent_writes_may_follow(recent, &k, 109));
+    assert_false(recent_writes_may_follow(recent, &k, 110));
+    recent_writes_free(recent);
+}
