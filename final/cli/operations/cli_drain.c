@@ -18,10 +18,15 @@ struct drained_node {
     struct cli_endpoint endpoint;
 };
 
+/* Gossip counts a removed node as alive for some seconds after it has stopped. */
+static bool is_up(const Cairn__NodeSummary *member) {
+    return member->alive && member->standing != NODE_REMOVED;
+}
+
 static struct drained_node find_node(const Cairn__NodeSummaries *all, uint64_t node_id) {
     const Cairn__NodeSummary *member = cli_find_member(all, node_id);
     struct drained_node node = {0};
-    if (member != NULL && member->alive && cli_endpoint_parse(member->address, &node.endpoint))
+    if (member != NULL && is_up(member) && cli_endpoint_parse(member->address, &node.endpoint))
         node.id = node_id;
     return node;
 }
@@ -98,7 +103,7 @@ void cli_drain_clients(struct cli_connection *connection, const uint64_t *node_i
     struct drained_node *nodes = mem_zalloc(count * sizeof(*nodes));
     size_t up = 0, drained = 0;
     for (size_t i = 0; i < all->n_nodes; i++)
-        up += all->nodes[i]->alive && all->nodes[i]->standing != NODE_REMOVED;
+        up += is_up(all->nodes[i]);
     for (size_t i = 0; i < count; i++) {
         nodes[i] = find_node(all, node_ids[i]);
         drained += nodes[i].id != 0;

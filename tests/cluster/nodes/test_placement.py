@@ -62,6 +62,15 @@ def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
 
 
 @test
+def a_node_that_died_and_was_removed_is_not_asked_to_readmit_clients():
+    with Cluster() as cluster:
+        cluster.flags = [*cluster.flags, "--gateway"]  # a gateway is removed at once, before gossip suspects it
+        cluster.add().kill()
+        equal(0, *cluster.cairn("node", "remove", "4"))
+        equal((1, "cairn: node 4 was permanently removed\n"), cluster.cairn("node", "resume", "4"))
+
+
+@test
 def a_replica_is_moved_by_hand_even_if_it_leads():
     with Cluster(flags=["--placed-by-hand"]) as cluster:
         cluster.add()
