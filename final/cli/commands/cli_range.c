@@ -66,10 +66,11 @@ static enum status await_while_healthy(struct cli_connection *connection, struct
     if (was_healthy && ask->status == STATUS_DEADLINE)
         return error_set(error, STATUS_DEADLINE, "%s:%u did not finish in time", node->host,
                          node->port);
-    /* A node that is well says UNAVAILABLE of another one. Nobody has a better reason to give. */
+    /* A node that is well says UNAVAILABLE of another one. Nobody has a better reason to give,
+     * and unlike BUSY, it is no reason to ask again. */
     if (ask->status == STATUS_UNAVAILABLE && rpc_client_connected(ask->client) &&
         cli_ask_health(connection, node, NULL) == STATUS_OK)
-        return error_set(error, STATUS_BUSY, "%s", ask->error.message);
+        return error_set(error, STATUS_CONFLICT, "%s", ask->error.message);
     return cli_ask_await(ask, error);
 }
 
@@ -141,6 +142,20 @@ static enum status ask_leader(struct cli_connection *connection, const struct qu
     return status;
 }
 
+/* A merge fails if its range has no leader or changes it, and the next leader is busy until it has
+ * aborted that merge. So the request is repeated for as long as an election can take. */
+static enum status ask_to_merge(struct cli_connection *connection, const struct question *merge,
+                                struct buf *reply, struct error *error) {
+    enum status status = ask_nodes(connection, merge, reply, error);
+    uint64_t give_up_ns = env_deadline_ns(connection->env, HEALTH_INTERVAL_NS);
+    while ((status == STATUS_NOT_LEADER || status == STATUS_BUSY) &&
+           env_now_ns(connection->env) < give_up_ns) {
+        cli_pause(connection->env, HAND_OVER_NS);
+        status = ask_nodes(connection, merge, reply, error);
+    }
+    return status;
+}
+
 /* A leader answers as soon as it begins to hand over, and stays if the heir does not take over.
  * So we put the same question to the heir, which agrees only once it leads. */
 static enum status ask_to_transfer(struct cli_connection *connection,
@@ -181,6 +196,8 @@ static int ask(struct cli_connection *connection, const struct question *questio
     enum status status;
     if (question->method == METHOD_RANGE_MOVE)
         status = ask_leader(connection, question, reply, &error);
+    else if (question->method == METHOD_RANGE_MERGE)
+        status = ask_to_merge(connection, question, reply, &error);
     else if (question->method == METHOD_RANGE_TRANSFER)
         status = ask_to_transfer(connection, question, reply, &error);
     else

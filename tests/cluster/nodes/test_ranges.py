@@ -96,6 +96,18 @@ def people_cut_a_range_where_they_like():
         assert time.monotonic() - began >= 3, "it gave up before an election could have ended"
 
 
+@test
+def a_merge_waits_for_the_election_of_a_leader():
+    with Cluster(flags=["--leaders-apart", "--placed-by-hand"]) as cluster:
+        equal(0, *cluster.cairn("range", "split", "/500"))
+        left, right = (row["range"] for row in cluster.ranges()[-2:])
+        until("node 3 leads the left range", lambda: cluster.cairn("range", "transfer", left, 3)[0] == 0)
+        cluster[3].kill()
+        code, text = cluster.cairn("range", "merge", left, right)
+        equal(1, code, text)
+        assert "node 3 does not answer" in text or "ready for the merge in time" in text, text
+
+
 def insert(connection, first, count):
     """Rows that no engine can compress."""
     rows = ", ".join(f"({key}, '{os.urandom(500).hex()}')" for key in range(first, first + count))
