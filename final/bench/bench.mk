@@ -7,7 +7,7 @@ $(foreach b,ranges tracing catalog feed,$(eval TOOLS.bench-$(b) := final/bench/d
 $(foreach b,tls backup search update,$(eval TOOLS.bench-$(b) := final/bench/deps final/bench/postgres-deps))
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
-## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 35 minutes
+## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 42 minutes
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
 ifeq ($(PEERS),1)
 TOOLS.bench := $(wildcard final/bench/*deps)

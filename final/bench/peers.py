@@ -1,4 +1,4 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about 35 minutes of an idle machine.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about 42 minutes of an idle machine.
 
 Records the results, and rewrites the figures of the README and of final/docs/benchmarks.md, which describes the method.
 """

@@ -59,10 +59,6 @@ def parts_that_vary(record: Record) -> list[str]:
                    for value in lookup(record, row).values())]
 
 
-def numbers(cells: Cells) -> dict[str, float]:
-    return {name: value for name, value in cells.items() if not isinstance(value, str)}
-
-
 def ends(value: float | str) -> list[float]:
     return [float(end.replace(",", "")) for end in str(value).split(" to ")]
 
@@ -146,9 +142,12 @@ def timeline(series: dict[str, str]) -> str:
 
 
 def speedups(record: Record, part: str, measure: str) -> dict[int, float]:
-    """The rate of each size of cluster, as a multiple of one node's."""
-    rates = numbers(lookup(record, Row(part, measure)))
-    return {int(column.split()[1]): rate / rates[ONE_NODE] for column, rate in rates.items() if ONE_NODE in rates}
+    """The rate of each size of cluster, as a multiple of one node's. Ranges give their smallest multiple."""
+    rates = lookup(record, Row(part, measure))
+    if ONE_NODE not in rates:
+        return {}
+    baseline = max(ends(rates.pop(ONE_NODE)))
+    return {1: 1.0} | {int(column.split()[1]): min(ends(rate)) / baseline for column, rate in rates.items()}
 
 
 def speedup_rows(record: Record) -> list[dict[str, str]]:

@@ -208,6 +208,18 @@ def only_figures_that_were_measured_and_repeat_are_published():
 
 
 @test
+def rates_that_vary_are_published_as_their_smallest_speedup():
+    sys.path.append(f"{ROOT}/final/bench")
+    import publish
+
+    record = publish.recorded.load()
+    rates = {"Cairn, 1 node": "500 to 1,000", "Cairn, 3 nodes": 2200, "Cairn, 9 nodes": "6,000 to 8,000"}
+    for column, rate in rates.items():
+        record["scale-out"]["figures"][column]["reads per second"] = rate
+    within(publish.files(record, Path(ROOT))[publish.LESSON], "| read, emulated | 2.2 | 6.0 |")
+
+
+@test
 def the_queries_of_the_application_get_parameters_only_for_values():
     sys.path.append(f"{ROOT}/final/bench")
     import queries
