@@ -4,9 +4,9 @@ from __future__ import annotations
 import re
 import subprocess
 
-# The commits of releases 0.2 to 0.12.
+# The commits of releases 0.2 to 0.13.
 RELEASES = ["58a19f11", "2e202d63", "edba5b5f", "35f7e67b", "9c0c20d7", "9714d723", "294fa7ce", "97ca20d2", "d9a1b3d3",
-            "eb3406c1", "0c351f4a"]
+            "eb3406c1", "0c351f4a", "c56f1564"]
 # The messages of GCC and Clang. Cairn's constants and typedefs all have an underscore or a capital letter.
 TYPING_ERROR = re.compile(r"expected |stray |missing terminating|unterminated|version control conflict"
                           r"|'return' with|(?:non-)?void function"

@@ -26,7 +26,7 @@ from generators.random_switches import SWITCHES
 
 FOLDER = Path(__file__).resolve().parent / "comparison"
 BUILD_RELEASE = FOLDER.parents[1] / "releases/build-release"
-LAST_RELEASE = "0c351f4a"
+LAST_RELEASE = "c56f1564"
 LITERALS = "literals"  # as a baseline: this build, with the values written into the statement
 CONFIRMATIONS = 3
 CHANGED_ANSWERS_MAX = 10  # for one rule about the last release, which leaves those answers unchecked
