@@ -38,9 +38,7 @@ struct cli_command {
     const char *flags; /* the names of the flags that the command takes, each between blanks */
     struct {
         const char *name, *help;
-    } own_flags[5]; /* further flags, with help that is specific to this command */
-    /* Flags of other commands that are an error here, and not just a warning. */
-    const char *refuses;
+    } own_flags[5];      /* further flags, with help that is specific to this command */
     const char *instead; /* what to use instead of a refused flag; or NULL */
     bool starts_nodes;   /* the command passes flags on to the nodes that it starts */
     void (*append_help)(struct buf *out); /* further lines, made from a table; may be NULL */

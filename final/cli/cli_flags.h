@@ -21,7 +21,7 @@ struct cli_flags {
     const char *sql[CLI_SQL_MAX];
     size_t sql_count;
     const char *script, *output, *to, *from, *at, *name, *cursor, *until;
-    bool full, initial_scan, force, even_if_alive, remove, follow, json, direct;
+    bool full, earlier_keys, initial_scan, force, even_if_alive, remove, follow, json, direct;
     unsigned wait_s, client_wait_s, faults, log_lines;
     int64_t ttl_s, revision;
 };
@@ -29,7 +29,7 @@ struct cli_flags {
 /* These two return 0, or the exit status after a message on standard error. */
 /* Reads the flags of any command, and leaves the other words at argv + optind. */
 int cli_flags_parse(int argc, char **argv, struct cli_flags *options);
-/* Refuses a flag of another command if it would select data or a time, and warns of any other. */
+/* Refuses every flag that the command does not take. */
 int cli_flags_check(const struct cli_command *command, const struct cli_flags *options);
 
 /* Prints the command's help, with its flags, to standard output. */

@@ -293,7 +293,9 @@ class Cluster:
             node.process.wait()
 
     def cairn(self, *words, deadline_s=60.0):
-        return run_program([CAIRN, *words, f"--port={self.port}", f"--nodes={len(self.nodes)}"], deadline_s)
+        reads_files = words[:2] in (("backup", "list"), ("backup", "verify"))
+        target = [] if reads_files else [f"--port={self.port}", f"--nodes={len(self.nodes)}"]
+        return run_program([CAIRN, *words, *target], deadline_s)
 
     def status(self):
         """What `cairn status` says: {node: {column: cell}}."""

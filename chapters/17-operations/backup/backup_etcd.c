@@ -1,7 +1,7 @@
 /* backup_etcd.c - moves the pages of an etcd snapshot between a cluster and a backup file. */
 #include "backup_etcd.h"
 
-enum { SAVE_ATTEMPTS_MAX = 5 };
+enum { SAVE_ATTEMPTS_MAX = 5, UNUSED_REVISION = 1 };
 
 static enum status unpack_page(struct slice bytes, struct arena *arena, Cairn__EtcdPage *out,
                                struct error *error) {
@@ -44,7 +44,7 @@ static void export_deinit(struct etcd_export *cursor) {
 }
 
 static bool is_unused(const Cairn__EtcdPage *first) {
-    return first->revision == 1 && first->n_leases == 0;
+    return first->revision == UNUSED_REVISION && first->n_leases == 0;
 }
 
 static enum status save_pages(struct backup_client *client, struct etcd_export *cursor,
@@ -80,6 +80,21 @@ enum status backup_etcd_require_unused(struct backup_client *client, struct erro
             error, STATUS_EXISTS,
             "the cluster is not empty: it has key-value data; restore into a new cluster");
     export_deinit(&cursor);
+    return status;
+}
+
+enum status backup_etcd_revision(struct env *env, const struct backup_file *file, int64_t *out,
+                                 struct error *error) {
+    struct backup_reader reader = backup_reader_of(env, file, BACKUP_ETCD);
+    *out = UNUSED_REVISION;
+    if (reader.offset >= reader.end) return STATUS_OK;
+    struct arena arena = {0};
+    Cairn__EtcdPage page;
+    enum status status = backup_reader_next_block(&reader, error);
+    if (status == STATUS_OK) status = unpack_page(buf_slice(&reader.plain), &arena, &page, error);
+    if (status == STATUS_OK) *out = page.revision;
+    arena_deinit(&arena);
+    backup_reader_deinit(&reader);
     return status;
 }
 

@@ -15,6 +15,9 @@ enum status backup_etcd_save(struct backup_client *client, struct backup_writer 
 /* Fails with EXISTS if the cluster's etcd key space has been used. */
 enum status backup_etcd_require_unused(struct backup_client *client,
                                        struct error *error) MUST_CHECK;
+/* The revision of the snapshot in the file. Also the statuses of backup_reader_next_block. */
+enum status backup_etcd_revision(struct env *env, const struct backup_file *file, int64_t *out,
+                                 struct error *error) MUST_CHECK;
 /* Loads all pages but the last, which leaves the key space closed to clients; may be repeated. With
  * a NULL client it only verifies the section. */
 enum status backup_etcd_load(struct env *env, const struct backup_file *file,

@@ -93,8 +93,8 @@ int cli_range_merge(struct cli_connection *connection, const struct cli_range_op
 int cli_range_move(struct cli_connection *connection, const struct cli_range_options *options);
 
 struct cli_backup_options {
-    const char *path, *to, *from, *at, *database;
-    bool full, json;
+    const char *path, *to, *from, *at;
+    bool full, earlier_keys, json;
     int64_t ttl_s;
     unsigned wait_s;
 };

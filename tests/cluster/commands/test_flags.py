@@ -9,23 +9,31 @@ from cairntest.processes import BUILD, CAIRN, CAIRND, Cluster, run_program, spaw
 
 
 @test
-def no_command_silently_ignores_the_flag_of_another():
+def every_command_refuses_the_flags_of_the_others():
     commands = re.findall(r"^  ([a-z]+(?: [a-z]+)?)", run_program([CAIRN, "help"])[1], re.M)
     takes = {}
     for command in commands:
-        text = run_program([CAIRN, "help", *command.split()])[1].partition("Passed on")[0]
+        text, _, for_nodes = run_program([CAIRN, "help", *command.split()])[1].partition("Passed on")
         takes[command] = {re.sub("=$", "=1", flag) for flag in re.findall(r"^  (--[a-z-]+=?)", text, re.M)}
-    selecting = {f"--{name}=1" for name in ("at", "until", "cursor", "from", "to", "revision", "file")} | {"--json"}
+        if for_nodes:
+            takes[command] |= {"--retention=30d", "--max-feature-level=8"}
     everything = set().union(*takes.values())
-    assert selecting < everything
+    assert {"--at=1", "--json", "--force", "--retention=30d"} < everything
     for command in commands:
-        foreign = everything - takes[command]
-        refused = foreign & (selecting | {"--ttl=1"} if command.startswith("kv") else selecting)
-        # Each line has a flag that is refused, so that no command runs.
         code, text = run_program([CAIRN, *command.split(), *everything])
         equal(2, code, text)
-        for verb, flags in (("does not take", refused), ("ignores", foreign - refused)):
-            equal({flag.removesuffix("=1") for flag in flags}, set(re.findall(f"{verb} (--[a-z-]+)", text)), command)
+        foreign = {flag.partition("=")[0] for flag in everything - takes[command]}
+        equal(foreign, set(re.findall("does not take (--[a-z-]+)", text)), command)
+
+
+@test
+def a_command_with_a_flag_of_another_does_nothing():
+    backups = f"{temporary_directory()}/backups"
+    with Cluster(nodes=1) as cluster:
+        for flag in "--retention=30d", "--force", "--database=cairn":
+            code, text = cluster.cairn("backup", f"--to={backups}", flag)
+            equal((2, False), (code, os.path.exists(backups)), text)
+        equal(2, cluster.cairn("cluster", "upgrade", "--max-feature-level=8")[0])
 
 
 @test
@@ -118,7 +126,6 @@ def a_refusal_names_what_to_use_instead():
         code, text = run_program([CAIRN, *line.split()])
         equal(2, code, text)
         within(text, hint)
-        assert "ignores" not in text, text
 
 
 @test
@@ -135,8 +142,11 @@ def a_missing_or_malformed_argument_gives_the_exit_status_2():
              "migrate a b", "recover", "cert client", "cert client a/b", "cert node a,b", "cert ca --ttl=99999d"]
     for line in lines:
         words = [word.replace("''", "") for word in line.split()]
-        code, text = run_program([CAIRN, "--dir=.", *words], cwd=directory)
+        takes_no_directory = line.startswith(("backup list", "migrate", "recover", "status --dir"))
+        directory_flag = [] if takes_no_directory else ["--dir=."]
+        code, text = run_program([CAIRN, *words, *directory_flag], cwd=directory)
         equal(2, code, f"{line}: {text}")
+        assert "does not take" not in text, f"{line}: {text}"
     equal(["cluster"], os.listdir(directory))
 
 

@@ -157,6 +157,30 @@ def bad_backups_are_refused_before_anything_is_written_and_format_1_still_restor
 
 
 @test
+def a_time_between_two_backups_has_its_exact_etcd_keys_or_is_refused():
+    backups = temporary_directory()
+    with Cluster(nodes=1) as source, source[1].connect() as sql:
+        cairn(source, "backup", f"--to={backups}")
+        cairn(source, "kv", "put", "config", "first")
+        after_first_put = sql.query(NOW).value
+        cairn(source, "backup", f"--to={backups}")
+        while_unchanged = sql.query(NOW).value
+        cairn(source, "backup", f"--to={backups}", "--full")
+        cairn(source, "kv", "put", "config", "second")
+        before_delete = sql.query(NOW).value
+        cairn(source, "kv", "delete", "config")
+        cairn(source, "backup", f"--to={backups}")
+    with Cluster(nodes=1) as target:
+        for time in after_first_put, before_delete:
+            within(cairn(target, "restore", f"--from={backups}", f"--at={time}", status=1), "--earlier-keys")
+        cairn(target, "restore", f"--from={backups}", f"--at={while_unchanged}")
+        equal("first", cairn(target, "kv", "get", "config"))
+    with Cluster(nodes=1) as target:
+        cairn(target, "restore", f"--from={backups}", f"--at={before_delete}", "--earlier-keys")
+        equal("first", cairn(target, "kv", "get", "config"))
+
+
+@test
 def a_dropped_table_comes_back_by_the_steps_of_the_runbook():
     section = Path(ROOT, "final/docs/backups.md").read_text().split("## Recover a dropped table")[1].split("\n#")[0]
     script = "".join(re.findall(r"```sh\n(.*?)```", section, re.S))
@@ -269,8 +293,9 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
         time = sql.query(NOW).value
         cairn(source, "backup", f"--to={backups}")
 
+        restore = "restore", f"--from={backups}", f"--at={time}", "--earlier-keys"
         with target[2].connect() as early:
-            interrupt(target, is_closed, "restore", f"--from={backups}", f"--at={time}")
+            interrupt(target, is_closed, *restore)
             for _ in range(2):
                 fails("57P03", lambda: early.query("CREATE TABLE u (a int)"))
         target.kill_all()
@@ -278,10 +303,10 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
         until("the restarted cluster is closed", is_closed)
         within(cairn(target, "backup", f"--to={backups}/x", status=1), "being restored")
         within(cairn(target, "restore", f"--from={backups}", status=1), f"--at={time}")
-        interrupt(target, has_rows, "restore", f"--from={backups}", f"--at={time}")
+        interrupt(target, has_rows, *restore)
         within(cairn(target, "kv", "get", "k0", status=3), "restor")  # so no lease is running yet
         cairn(target, "cluster", "wait")
-        within(cairn(target, "restore", f"--from={backups}", f"--at={time}"), "keys: 30")
+        within(cairn(target, *restore), "keys: 30")
         equal("v" * 100000, cairn(target, "kv", "get", "k0"))
         with target[3].connect() as restored:
             equal(sql.query(digest).rows, restored.query(digest).rows)
