@@ -11,10 +11,16 @@ enum { EXIT_DIFFERENCE = 1, EXIT_INCOMPLETE = 3 };
 #define PROGRESS_INTERVAL_NS (2 * NS_PER_S)
 
 static const char *const advice[CHECK_FINDING_KINDS] = {
+    [CHECK_NO_MAJORITY] = ("Replicas differ, and no majority agrees: keep every node, since it may "
+                           "have the only good\n"
+                           "copy. First start the nodes that are down, and check again. If there "
+                           "is still no majority,\n"
+                           "read \"Replicas differ\" in the runbook."),
     [CHECK_REPLICAS_DIFFER] =
-        "Replicas differ: replace each node that is in the minority. Stop it, keep its directory,\n"
-        "start it with an empty one and --join, then run cairn node remove with its old number.\n"
-        "If a range has no majority, first read \"Check the data\" in monitoring.md.",
+        ("Replicas differ: once all nodes are up, replace each node that is in the minority, one "
+         "at a\n"
+         "time. Stop it, keep its directory, start it with an empty one and --join, then run\n"
+         "cairn node remove with its old number."),
     [CHECK_REPLICA_DAMAGED] =
         "A node is damaged: if its ranges have two good replicas elsewhere, replace it. Stop it,\n"
         "start it with an empty directory and --join, then run cairn node remove with its old\n"
@@ -75,7 +81,9 @@ static int print_verdict(const struct check_totals *totals) {
     for (size_t kind = 0; kind < CHECK_FINDING_KINDS; kind++) {
         if (kind != CHECK_INDEX_SKIPPED && kind != CHECK_INDEX_OUTDATED)
             findings += totals->findings[kind];
-        if (totals->findings[kind] > 0) printf("\n%s\n", advice[kind]);
+        /* A node that is outvoted in one range may have the only good replica of another. */
+        bool is_unsafe = kind == CHECK_REPLICAS_DIFFER && totals->findings[CHECK_NO_MAJORITY] > 0;
+        if (totals->findings[kind] > 0 && !is_unsafe) printf("\n%s\n", advice[kind]);
     }
     if (findings > totals->findings[CHECK_UNCHECKED]) return EXIT_DIFFERENCE;
     if (findings > 0) return EXIT_INCOMPLETE;

@@ -9,6 +9,7 @@
 #include "cli_ask.h"
 
 enum check_finding {
+    CHECK_NO_MAJORITY, /* replicas differ, and it is unknown which are right */
     CHECK_REPLICAS_DIFFER,
     CHECK_REPLICA_DAMAGED,
     CHECK_INDEX_DIFFERS,

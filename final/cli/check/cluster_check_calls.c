@@ -27,7 +27,7 @@ enum status check_call(struct check *check, uint64_t node_id, struct check_call 
     if (call->request) rpc_pack(&payload, call->request);
     enum status status = rpc_call_co(check_client(check, node_id), call->method,
                                      buf_slice(&payload), &request, &reply, error);
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && call->reply_type) {
         call->reply = rpc_unpack(call->reply_type, buf_slice(&reply), call->arena);
         if (!call->reply)
             status = error_set(error, STATUS_INVALID, "the node's reply is malformed");

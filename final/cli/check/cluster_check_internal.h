@@ -21,8 +21,8 @@ struct check_retry {
 struct check_call {
     uint32_t method;
     uint64_t timeout_ns;
-    const ProtobufCMessage *request; /* NULL: none */
-    const ProtobufCMessageDescriptor *reply_type;
+    const ProtobufCMessage *request;              /* NULL: none */
+    const ProtobufCMessageDescriptor *reply_type; /* NULL: none */
     struct arena *arena;
     const void *reply; /* on success; in the arena */
 };

@@ -3,8 +3,12 @@
 #include <inttypes.h>
 
 #include "cluster_check_internal.h"
+#include "consistency_check.h"
 #include "mem.h"
 #include "replica_comparison.h"
+
+/* The node compares the range twice, and may have to retry. */
+#define BACKGROUND_CHECK_TIMEOUT_NS (300 * NS_PER_S)
 
 struct walk {
     struct check *check;
@@ -22,17 +26,61 @@ static void take_census(struct walk *walk) {
     if (comparison_take_census(&walk->comparison, ids, count) != STATUS_OK) assert(false);
 }
 
-static void report_difference(struct walk *walk) {
+/* Any of the range's nodes can do it, unless it runs an earlier release. */
+static enum status run_background_check(struct walk *walk, struct error *error) {
     const struct comparison *comparison = &walk->comparison;
-    struct buf lines = BUF_INIT;
+    Cairn__CheckRangeRequest request = CAIRN__CHECK_RANGE_REQUEST__INIT;
+    request.key = rpc_bytes(comparison->range->start);
+    struct check_call call = {.method = METHOD_CHECK_RANGE,
+                              .timeout_ns = BACKGROUND_CHECK_TIMEOUT_NS,
+                              .request = &request.base};
+    for (size_t i = 0; i < comparison->count; i++) {
+        const struct compared_replica *replica = &comparison->replicas[i];
+        if (has_checksum(replica) &&
+            check_call(walk->check, replica->node_id, &call, error) == STATUS_OK)
+            return STATUS_OK;
+    }
+    return error->status;
+}
+
+/* Returns whether a majority of the voters has the same checksum. */
+static bool list_checksums(const struct comparison *comparison, struct buf *lines) {
+    bool has_majority = false;
     for (size_t i = 0; i < comparison->count; i++) {
         const struct compared_replica *replica = &comparison->replicas[i];
         if (!has_checksum(replica)) continue;
-        buf_printf(&lines, "\n  node %" PRIu64 ": checksum %016" PRIx64 ", %" PRIu64 " keys%s",
+        has_majority = has_majority || replica->verdict == VERDICT_AGREES;
+        buf_printf(lines, "\n  node %" PRIu64 ": checksum %016" PRIx64 ", %" PRIu64 " keys%s",
                    replica->node_id, replica->reply.checksum, replica->reply.keys,
-                   replica->verdict == VERDICT_AGREES ? "" : " (minority)");
+                   replica->verdict == VERDICT_OUTVOTED ? " (minority)" : "");
     }
-    check_report(walk->check, CHECK_REPLICAS_DIFFER,
+    return has_majority;
+}
+
+static void explain_missing_majority(const struct comparison *comparison, struct buf *lines) {
+    buf_append_string(lines,
+                      "\n  no majority agrees, so any of these replicas may be the right one");
+    for (size_t i = 0; i < comparison->count; i++) {
+        const struct compared_replica *replica = &comparison->replicas[i];
+        if (replica->error.status == STATUS_UNAVAILABLE)
+            buf_printf(lines, "\n  first start node %" PRIu64 ", whose replica can decide",
+                       replica->node_id);
+    }
+}
+
+static void report_difference(struct walk *walk) {
+    const struct comparison *comparison = &walk->comparison;
+    struct buf lines = BUF_INIT;
+    struct error error = {0};
+    bool has_majority = list_checksums(comparison, &lines);
+    if (!has_majority) explain_missing_majority(comparison, &lines);
+    if (run_background_check(walk, &error) != STATUS_OK)
+        buf_printf(&lines, "\n  the background check did not run: %s", error.message);
+    else
+        buf_printf(&lines, "\n  the background check has run for this range; %s",
+                   has_majority ? "a replica that it outvotes serves no reads"
+                                : "cairn status shows its result");
+    check_report(walk->check, has_majority ? CHECK_REPLICAS_DIFFER : CHECK_NO_MAJORITY,
                  "range %" PRIu64 " (from %s): replicas differ at log index %" PRIu64 "%.*s",
                  comparison->range->id, check_key_text(comparison->range->start, &walk->arena),
                  comparison->request.index, (int)lines.len, (const char *)lines.data);

@@ -175,6 +175,37 @@ def await_quarantine(cluster, victim):
 
 
 @slow
+def a_node_is_blamed_only_by_a_majority_and_then_stops_serving():
+    with rocksdb_cluster() as cluster:
+        victim = cluster[3]
+        damage_a_leader(cluster, victim)
+        cluster.await_converged()
+        cluster[2].kill()
+        text = check(cluster, 1)
+        within(text, "no majority agrees", "first start node 2")
+        for output in text, cluster[1].log_text(), victim.log_text():
+            assert "minority" not in output and "cairn node remove" not in output, output
+
+        cluster[2].start().await_serving()
+        text = check(cluster, 1)
+        equal({"3"}, set(re.findall(r"node (\d): checksum .* \(minority\)", text)), text)
+        within(text, "the background check has run")
+        until("both ranges are marked", lambda: metric(victim, "cairn_check_differing_replicas") == 2)
+        for node in cluster.nodes:
+            equal({"right value"}, values_through(node))
+        until("the dashboard warns", lambda: "node 3 differs from the majority" in page(cluster[1], "/cluster.json")[1])
+
+
+@slow
+def the_command_only_reports_while_the_background_check_is_off():
+    with rocksdb_cluster() as cluster:
+        cairn(cluster, "cluster", "set", "check_interval", "off")
+        damage_a_leader(cluster, cluster[3])
+        within(check(cluster, 1), "(minority)", "the background check did not run: check_interval is off")
+        equal(0, metric(cluster[3], "cairn_check_differing_replicas"))
+
+
+@slow
 def the_cluster_notices_a_leader_that_differs_and_reads_from_the_others():
     with rocksdb_cluster() as cluster:
         victim = cluster[3]

@@ -11,6 +11,7 @@
 #include "ranges_internal.h"
 #include "replica_comparison.h"
 #include "retry.h"
+#include "rpc_service.h"
 
 #define HINT_FILE "consistency-check"
 #define TICK_NS NS_PER_S
@@ -40,13 +41,13 @@ struct consistency_check {
 
 /* ---- one range ------------------------------------------------------------------------------ */
 
-static enum status take_census(struct consistency_check *check) {
+static enum status take_census(const struct consistency_check *check,
+                               struct comparison *comparison) {
     size_t count;
     const struct node_row *rows = node_roster_rows(check->options.roster, &count);
     uint64_t *nodes = placer_storage_nodes(rows, count, &count);
-    enum status status = comparison_take_census(&check->comparison, nodes, count);
+    enum status status = comparison_take_census(comparison, nodes, count);
     mem_free(nodes);
-    check->census_ns = env_now_ns(check->options.env);
     return status;
 }
 
@@ -63,12 +64,13 @@ static enum replica_verdict next_verdict(const struct comparison *comparison,
     return member->verdict;
 }
 
-static enum status record_verdicts(const struct consistency_check *check, struct error *error) {
-    const struct census_range *range = check->comparison.range;
+static enum status record_verdicts(const struct consistency_check *check,
+                                   const struct comparison *comparison, struct error *error) {
+    const struct census_range *range = comparison->range;
     uint32_t verdicts[RAFT_MAX_VOTERS];
     bool has_changed = false;
     for (size_t i = 0; i < range->replica_count; i++) {
-        verdicts[i] = next_verdict(&check->comparison, &range->replicas[i]);
+        verdicts[i] = next_verdict(comparison, &range->replicas[i]);
         has_changed = has_changed || verdicts[i] != range->replicas[i].verdict;
     }
     if (!has_changed) return STATUS_OK;
@@ -86,22 +88,45 @@ static enum status record_verdicts(const struct consistency_check *check, struct
     return status;
 }
 
-/* Returns why a voter has no checksum, if one has none, after recording what the others show. */
-static enum status try_range(struct consistency_check *check, uint32_t retries, bool *is_final,
-                             struct error *error) {
-    struct comparison *comparison = &check->comparison;
-    enum status status = comparison_try(comparison, retries, error);
-    *is_final = status == STATUS_UNSUPPORTED || retries == RETRIES_MAX;
-    TRY(status);
-    for (size_t i = 0; comparison->differs && i < comparison->count; i++) {
+static void log_difference(const struct consistency_check *check,
+                           const struct comparison *comparison) {
+    for (size_t i = 0; i < comparison->count; i++) {
         const struct compared_replica *replica = &comparison->replicas[i];
-        if (has_checksum(replica) && replica->verdict != VERDICT_AGREES)
-            log_error(env_log(check->options.env), "check",
-                      "replicas differ range=%" PRIu64 " index=%" PRIu64 " minority=%" PRIu64,
-                      comparison->range->id, comparison->request.index, replica->node_id);
+        if (!has_checksum(replica) || replica->verdict == VERDICT_AGREES) continue;
+        bool has_majority = replica->verdict == VERDICT_OUTVOTED;
+        log_error(env_log(check->options.env), "check",
+                  "replicas differ%s range=%" PRIu64 " index=%" PRIu64 " %s=%" PRIu64,
+                  has_majority ? "" : ", and no majority agrees", comparison->range->id,
+                  comparison->request.index, has_majority ? "minority" : "disputed",
+                  replica->node_id);
     }
-    TRY(record_verdicts(check, error));
-    *is_final = true;
+}
+
+static enum status try_range(const struct consistency_check *check, struct comparison *comparison,
+                             uint32_t retries, struct error *error) {
+    TRY(comparison_try(comparison, retries, error));
+    if (comparison->differs) log_difference(check, comparison);
+    return record_verdicts(check, comparison, error);
+}
+
+/* Compares the voters that answer, and records their verdicts. Needs a census. CANCELLED: the task
+ * must return. */
+static enum status judge_range(const struct consistency_check *check, struct comparison *comparison,
+                               struct error *error) {
+    struct env *env = check->options.env;
+    enum status status = try_range(check, comparison, 0, error);
+    for (uint32_t retries = 1;
+         status != STATUS_OK && status != STATUS_UNSUPPORTED && retries <= RETRIES_MAX; retries++) {
+        if (!task_sleep(env, backoff_ceiling_ns(BACKOFF_MIN_NS, BACKOFF_MAX_NS, retries)) ||
+            take_census(check, comparison) != STATUS_OK)
+            return error_set(error, STATUS_CANCELLED, "the node is stopping");
+        status = try_range(check, comparison, retries, error);
+    }
+    return status;
+}
+
+/* Returns why a voter has no checksum, if one has none. */
+static enum status require_all_voters(const struct comparison *comparison, struct error *error) {
     for (size_t i = 0; i < comparison->count; i++) {
         if (has_checksum(&comparison->replicas[i])) continue;
         *error = comparison->replicas[i].error;
@@ -120,16 +145,14 @@ static bool check_range(struct consistency_check *check, uint64_t interval_ns) {
     struct env *env = check->options.env;
     struct comparison *comparison = &check->comparison;
     bool is_stale = env_now_ns(env) - check->census_ns > interval_ns / CENSUSES_PER_PASS;
-    if ((is_stale || !comparison->census) && take_census(check) != STATUS_OK) return false;
-    struct error error;
-    bool is_final;
-    enum status status = try_range(check, 0, &is_final, &error);
-    for (uint32_t retries = 1; !is_final; retries++) {
-        if (!task_sleep(env, backoff_ceiling_ns(BACKOFF_MIN_NS, BACKOFF_MAX_NS, retries)) ||
-            take_census(check) != STATUS_OK)
-            return false;
-        status = try_range(check, retries, &is_final, &error);
+    if (is_stale || !comparison->census) {
+        if (take_census(check, comparison) != STATUS_OK) return false;
+        check->census_ns = env_now_ns(env);
     }
+    struct error error;
+    enum status status = judge_range(check, comparison, &error);
+    if (status == STATUS_CANCELLED) return false;
+    if (status == STATUS_OK) status = require_all_voters(comparison, &error);
     counter_add(check->compared, status == STATUS_OK);
     if (status == STATUS_OK || !comparison->range) return true;
     add_id(&check->skipping, comparison->range->id);
@@ -155,14 +178,18 @@ static void end_pass(struct consistency_check *check) {
                  check->overdue.count, check->overdue.items[0]);
 }
 
+static bool is_enabled(const struct consistency_check *check) {
+    return node_roster_settings(check->options.roster)->check_interval_ms != INTERVAL_OFF &&
+           feature_enabled(log_store_features(check->ranges->options.log), FEATURE_LEVEL_9);
+}
+
 /* The duration of a pass; 0: this node is not to compare anything now. */
 static uint64_t current_interval_ns(const struct consistency_check *check) {
     const struct local_range *first = ranges_find(check->ranges, RANGE_ID_FIRST);
     uint32_t interval_ms = node_roster_settings(check->options.roster)->check_interval_ms;
     bool is_in_charge =
-        first && store_leads(first->store, NULL) && node_roster_is_current(check->options.roster) &&
-        feature_enabled(log_store_features(check->ranges->options.log), FEATURE_LEVEL_9);
-    return is_in_charge && interval_ms != INTERVAL_OFF ? interval_ms * NS_PER_MS : 0;
+        first && store_leads(first->store, NULL) && node_roster_is_current(check->options.roster);
+    return is_in_charge && is_enabled(check) ? interval_ms * NS_PER_MS : 0;
 }
 
 /* If the next range is due, moves the schedule on. Time that was lost is not made up for. */
@@ -218,6 +245,24 @@ static void run(void *arg) {
 
 /* ---- the node's side ------------------------------------------------------------------------ */
 
+static enum status serve_check_range(void *arg, struct rpc_job *job, struct error *error) {
+    const struct consistency_check *check = arg;
+    const Cairn__CheckRangeRequest *request = job->message;
+    if (!node_roster_is_current(check->options.roster))
+        return error_set(error, STATUS_UNAVAILABLE, "the node's cluster settings may be outdated");
+    if (!is_enabled(check))
+        return error_set(error, STATUS_UNSUPPORTED,
+                         "check_interval is off, or the feature level is below 9");
+    struct comparison comparison = {.nodes = check->comparison.nodes,
+                                    .local = check->comparison.local};
+    buf_append_slice(&comparison.key, rpc_slice(request->key));
+    enum status status = take_census(check, &comparison) == STATUS_OK
+                             ? judge_range(check, &comparison, error)
+                             : error_set(error, STATUS_CANCELLED, "the node is stopping");
+    comparison_deinit(&comparison);
+    return status;
+}
+
 static void deinit(void *arg) {
     struct consistency_check *check = arg;
     mem_free(check->skipping.items);
@@ -227,7 +272,10 @@ static void deinit(void *arg) {
 
 struct consistency_check *consistency_check_start(const struct placer_options *options,
                                                   struct checksum_service *checksums,
-                                                  const char *hint_dir) {
+                                                  struct rpc_server *server, const char *hint_dir) {
+    static const struct rpc_procedure table[] = {
+        {METHOD_CHECK_RANGE, "check range", serve_check_range,
+         .takes = &cairn__check_range_request__descriptor, .suspends = true}};
     struct tasks *tasks = options->local->ranges->options.tasks;
     struct consistency_check *check = TASKS_NEW(tasks, struct consistency_check, deinit);
     *check = (struct consistency_check){
@@ -240,6 +288,7 @@ struct consistency_check *consistency_check_start(const struct placer_options *o
                                     "Ranges whose voters were all compared in the background.")};
     load_position(check);
     task_start(tasks, run, check, NULL);
+    rpc_serve(server, tasks, &(struct rpc_service){table, ARRAY_LEN(table), .arg = check});
     return check;
 }
 

@@ -5,6 +5,12 @@
  * records the verdicts (range_verdict.h). It writes to a range only when a verdict changes, and so
  * wakes no idle range. Each node keeps its position in a hint file: restarts starve no range.
  *
+ * `cairn check` does not leave a difference until the next pass. It asks any storage node for
+ *
+ *   METHOD_CHECK_RANGE   CheckRangeRequest -> nothing, once the verdicts are recorded
+ *
+ * UNSUPPORTED: the background check is off, or the range has no quorum.
+ *
  * It runs from feature level 9, on ranges_options.tasks. */
 #ifndef CAIRN_CONSISTENCY_CHECK_H
 #define CAIRN_CONSISTENCY_CHECK_H
@@ -15,10 +21,12 @@
 
 struct consistency_check;
 
+enum { METHOD_CHECK_RANGE = 0x0952 }; /* never reused */
+
 /* `options` is copied; the rest is borrowed. The result lives as long as the tasks. */
 struct consistency_check *consistency_check_start(const struct placer_options *options,
                                                   struct checksum_service *checksums,
-                                                  const char *hint_dir);
+                                                  struct rpc_server *server, const char *hint_dir);
 /* Adds this node's replicas that differ, and the ranges that it has failed to compare. */
 void consistency_check_report(const struct consistency_check *check, NodeStatus *status,
                               struct arena *arena);
