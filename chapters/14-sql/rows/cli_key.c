@@ -81,6 +81,13 @@ void cli_key_print(struct slice key, struct buf *out) {
     if (reader.len > 0) print_rest(slice_of(reader.data, reader.len), out);
 }
 
+void cli_key_print_without_values(struct slice key, struct buf *out) {
+    constexpr size_t prefix_bytes = sizeof(uint64_t) + sizeof(uint32_t); /* table | index */
+    bool has_values = key.len > prefix_bytes;
+    cli_key_print(has_values ? slice_of(key.data, prefix_bytes) : key, out);
+    if (has_values) buf_append_string(out, "/\u2026");
+}
+
 /* ---- from text ------------------------------------------------------------------------------ */
 
 static enum status malformed(const char *at, struct error *error) {

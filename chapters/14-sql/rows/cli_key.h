@@ -17,6 +17,8 @@
 
 /* Appends the text. */
 void cli_key_print(struct slice key, struct buf *out);
+/* Appends only the table and the index, and an ellipsis in place of any values. */
+void cli_key_print_without_values(struct slice key, struct buf *out);
 /* Appends the key. INVALID, and what is wrong. */
 enum status cli_key_parse(const char *text, struct buf *out, struct error *error) MUST_CHECK;
 

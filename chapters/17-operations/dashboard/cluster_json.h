@@ -21,7 +21,8 @@
  *     id
  *     clock               true for the clock's group; else absent
  *     from, to            keys as `cairn range list` prints them; `to` is exclusive, "" is no
- *                         bound, and a long one ends in an ellipsis
+ *                         bound. One that is long, or whose values the viewer may not see, ends in
+ *                         an ellipsis
  *     contents, names[]   its tables and indexes (range_names.h): a summary, and all of them;
  *                         absent if none is known
  *     state               "settled", "moving", "under_replicated", "leaderless"

@@ -31,26 +31,35 @@ enum { REFRESH_MS = 1000, RANGES_PER_REFRESH = 2500 };
 
 enum dashboard_phase { DETACHED, RESTING, COUNTING, WRITING };
 
-/* A picture, and what owns its parts. Zero-filled is none. */
+enum audience { SUPERUSERS, MONITORS, AUDIENCES }; /* invariant 4 */
+
+/* The document of one audience. */
+struct document {
+    struct dashboard *dashboard;
+    struct cluster_feed feed;
+    struct cluster_json json;
+    struct buf text; /* complete only while RESTING */
+};
+
+/* A picture for each audience, and what owns their parts. Zero-filled is none. */
 struct look {
-    struct cluster_picture picture;
+    struct cluster_picture pictures[AUDIENCES];
     struct picture_node *nodes;
     struct range_census *census;
 };
 
 struct dashboard {
     struct env *env;
-    struct http_server *server;
+    struct http_pages *http;
     struct dashboard_sources sources;
     enum dashboard_phase phase;
     struct look last, next;
-    struct cluster_feed feed;
     struct top_statements *statements;
     struct busy_sessions *sessions;
     struct error expulsion; /* OK while the node is a member */
-    struct cluster_json json;
+    struct document documents[AUDIENCES];
+    size_t documents_written;
     struct env_timer next_part;
-    struct buf document; /* complete only while RESTING */
     uint64_t fresh_until_ns, details_due_ns;
     struct counter *looks;
 };
@@ -72,10 +81,13 @@ static void write_part(void *arg) {
                         env_deadline_ns(dashboard->env, DETAILS_POLL_NS));
         return;
     }
-    dashboard->json.names = range_names_spans(dashboard->sources.names);
-    dashboard->json.sessions =
+    struct document *document = &dashboard->documents[dashboard->documents_written];
+    document->json.names = range_names_spans(dashboard->sources.names);
+    document->json.sessions =
         busy_sessions_are_current(dashboard->sessions) ? dashboard->sessions : NULL;
-    if (!cluster_json_continue(&dashboard->json, &dashboard->document)) {
+    if (cluster_json_continue(&document->json, &document->text)) dashboard->documents_written++;
+    /* Without a guard, every viewer counts as a superuser. */
+    if (dashboard->documents_written < (dashboard->http->guard ? AUDIENCES : 1)) {
         env_timer_start(dashboard->env, &dashboard->next_part, env_deadline_ns(dashboard->env, 1));
         return;
     }
@@ -83,9 +95,30 @@ static void write_part(void *arg) {
     dashboard->last = dashboard->next;
     dashboard->next = (struct look){0};
     dashboard->fresh_until_ns =
-        env_deadline_ns(dashboard->env, dashboard->json.refresh_ms * NS_PER_MS);
+        env_deadline_ns(dashboard->env, document->json.refresh_ms * NS_PER_MS);
     dashboard->phase = RESTING;
-    http_server_resume(dashboard->server);
+    http_server_resume(dashboard->http->server);
+}
+
+static void begin_document(struct dashboard *dashboard, enum audience audience,
+                           const struct census *census) {
+    const struct dashboard_sources *sources = &dashboard->sources;
+    struct cluster_picture *picture = &dashboard->next.pictures[audience];
+    struct document *document = &dashboard->documents[audience];
+    *picture = (struct cluster_picture){
+        .node_id = sources->node_id,
+        .wall_ns = env_wall_ns(dashboard->env),
+        .nodes = dashboard->next.nodes,
+        .node_count = census->node_count,
+        .census = census,
+        .print_key = audience == SUPERUSERS ? sources->print_key : sources->print_redacted_key};
+    document->json = (struct cluster_json){
+        .picture = picture,
+        .before = dashboard->last.census ? &dashboard->last.pictures[audience] : NULL,
+        .feed = &document->feed,
+        .statements = dashboard->statements,
+        .refresh_ms = REFRESH_MS * (1 + census->range_count / RANGES_PER_REFRESH)};
+    buf_clear(&document->text);
 }
 
 static void on_census(void *arg, const struct census *census) {
@@ -99,19 +132,9 @@ static void on_census(void *arg, const struct census *census) {
         look->nodes[i].state = census->nodes[i].state;
         look->nodes[i].sql_clients = census->nodes[i].sql_clients;
     }
-    look->picture = (struct cluster_picture){.node_id = dashboard->sources.node_id,
-                                             .wall_ns = env_wall_ns(dashboard->env),
-                                             .nodes = look->nodes,
-                                             .node_count = census->node_count,
-                                             .census = census,
-                                             .print_key = dashboard->sources.print_key};
-    dashboard->json = (struct cluster_json){
-        .picture = &look->picture,
-        .before = dashboard->last.census ? &dashboard->last.picture : NULL,
-        .feed = &dashboard->feed,
-        .statements = dashboard->statements,
-        .refresh_ms = REFRESH_MS * (1 + census->range_count / RANGES_PER_REFRESH)};
-    buf_clear(&dashboard->document);
+    begin_document(dashboard, SUPERUSERS, census);
+    begin_document(dashboard, MONITORS, census);
+    dashboard->documents_written = 0;
     dashboard->phase = WRITING;
     write_part(dashboard);
 }
@@ -157,7 +180,7 @@ static bool refresh(struct dashboard *dashboard) {
 
 bool dashboard_count_may_fail(struct dashboard *dashboard, size_t *out) {
     if (refresh(dashboard) || dashboard->phase != RESTING) return false;
-    *out = census_may_fail(dashboard->last.picture.census);
+    *out = census_may_fail(dashboard->last.pictures[SUPERUSERS].census);
     return true;
 }
 
@@ -173,7 +196,8 @@ bool dashboard_has_farewell(const struct dashboard *dashboard) {
 /* ---- pages ---------------------------------------------------------------------------------- */
 
 static unsigned write_document(void *arg, struct buf *body) {
-    struct dashboard *dashboard = arg;
+    const struct document *document = arg;
+    struct dashboard *dashboard = document->dashboard;
     if (dashboard->phase == DETACHED) {
         buf_append_string(body, "{\"trouble\":\"it does not belong to a cluster yet\"}\n");
         return 503;
@@ -194,7 +218,7 @@ static unsigned write_document(void *arg, struct buf *body) {
         dashboard->details_due_ns = env_deadline_ns(dashboard->env, DETAILS_WAIT_NS);
     }
     if (dashboard->phase != RESTING) return HTTP_LATER;
-    buf_append_slice(body, buf_slice(&dashboard->document));
+    buf_append_slice(body, buf_slice(&document->text));
     return 200;
 }
 
@@ -222,8 +246,9 @@ static void add_files(struct http_pages *http) {
                  {"/dashboard_chart.js", script, dashboard_chart_js},
                  {"/dashboard_watch.js", script, dashboard_watch_js}};
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
-        http_pages_add(http, &(struct http_page){files[i].path, files[i].type, write_file,
-                                                 (void *)(uintptr_t)files[i].text, HEADERS});
+        http_pages_add(http,
+                       &(struct http_page){files[i].path, files[i].type, write_file,
+                                           (void *)(uintptr_t)files[i].text, .headers = HEADERS});
 }
 
 static void deinit(void *arg) {
@@ -231,21 +256,25 @@ static void deinit(void *arg) {
     env_timer_stop(&dashboard->next_part);
     look_deinit(&dashboard->last);
     look_deinit(&dashboard->next);
-    buf_deinit(&dashboard->document);
+    for (size_t i = 0; i < AUDIENCES; i++)
+        buf_deinit(&dashboard->documents[i].text);
 }
 
 struct dashboard *dashboard_new(struct env *env, struct tasks *tasks, struct metrics *metrics,
                                 struct http_pages *http) {
     struct dashboard *dashboard = TASKS_NEW(tasks, struct dashboard, deinit);
     dashboard->env = env;
-    dashboard->server = http->server;
+    dashboard->http = http;
+    for (size_t i = 0; i < AUDIENCES; i++)
+        dashboard->documents[i].dashboard = dashboard;
     dashboard->statements = top_statements_new(tasks);
     dashboard->sessions = busy_sessions_new(tasks);
     dashboard->looks = metrics_counter(metrics, "cairn_dashboard_looks_total",
                                        "Times that all nodes were asked, for /cluster.json.");
     env_timer_init(&dashboard->next_part, write_part, dashboard);
     http_pages_add(http, &(struct http_page){"/cluster.json", "application/json", write_document,
-                                             dashboard, HEADERS});
+                                             &dashboard->documents[SUPERUSERS], HEADERS,
+                                             .redacted_arg = &dashboard->documents[MONITORS]});
     add_files(http);
     return dashboard;
 }

@@ -10,6 +10,7 @@
  *     refresh_ms and somebody asks, who waits for it. So a hundred pages cost the other nodes what
  *     one costs.
  *  3. The browser is told to load nothing from anywhere else, and to run no script but ours.
+ *  4. In secure mode, only superusers see the values in keys. All others share a second document.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_DASHBOARD_H
@@ -31,9 +32,10 @@ struct dashboard_sources {
     const struct node_roster *roster;
     const struct range_service *local;
     struct peers *peers;
-    struct range_names *names;                            /* may be NULL */
-    struct sql_server *sql;                               /* likewise */
-    void (*print_key)(struct slice key, struct buf *out); /* cluster_picture.h */
+    struct range_names *names;                                     /* may be NULL */
+    struct sql_server *sql;                                        /* likewise */
+    void (*print_key)(struct slice key, struct buf *out);          /* cluster_picture.h */
+    void (*print_redacted_key)(struct slice key, struct buf *out); /* invariant 4 */
 };
 
 /* Once, when the node belongs to a cluster. The struct is copied. */

@@ -22,12 +22,13 @@ static void refuse(struct http_exchange *exchange, const struct error *error) {
 
 /* Returns 200 if the request may go on, otherwise as http_guard. */
 static unsigned admit(const struct http_pages *pages, struct http_exchange *exchange,
-                      struct buf *body) {
+                      bool *is_redacted, struct buf *body) {
     const struct http_request *request = &exchange->request;
     if (pages->guard == NULL) return 200;
     const char *authorization = http_request_header(request, "Authorization", 0);
     return pages->guard(pages->guard_arg, exchange->socket, request->path,
-                        slice_of_string(authorization != NULL ? authorization : ""), body);
+                        slice_of_string(authorization != NULL ? authorization : ""), is_redacted,
+                        body);
 }
 
 static const struct http_page *find_page(const struct http_pages *pages, struct slice path) {
@@ -41,7 +42,8 @@ static void serve(void *arg, struct http_exchange *exchange) {
     const struct http_page *page = find_page(pages, exchange->request.path);
     const char *method = exchange->request.method;
     struct buf body = BUF_INIT;
-    unsigned status = admit(pages, exchange, &body);
+    bool is_redacted = false;
+    unsigned status = admit(pages, exchange, &is_redacted, &body);
     if (status != 200) {
         /* With Refresh, a browser asks again by itself. */
         const char *retry = status == 503 ? "Retry-After: 2\r\nRefresh: 2\r\n" : NULL;
@@ -55,7 +57,8 @@ static void serve(void *arg, struct http_exchange *exchange) {
         buf_append_string(&body, "a page can only be read\n");
         respond(exchange, 405, "text/plain", "Allow: GET, HEAD\r\n", &body);
     } else {
-        status = page->write(page->arg, &body);
+        void *page_arg = is_redacted && page->redacted_arg ? page->redacted_arg : page->arg;
+        status = page->write(page_arg, &body);
         if (status != HTTP_LATER) respond(exchange, status, page->type, page->headers, &body);
     }
     buf_deinit(&body);

@@ -18,12 +18,14 @@ struct http_page {
     unsigned (*write)(void *arg, struct buf *body);
     void *arg;
     const char *headers; /* more lines, each with its CR LF; or NULL */
+    void *redacted_arg;  /* replaces `arg` if the guard hides table data; NULL: the page has none */
 };
 
 /* Decides on each request before its page is looked up. Returns 200 to admit it, HTTP_LATER, or
- * the status of a refusal, whose text it appends. */
+ * the status of a refusal, whose text it appends. It sets `is_redacted` if the caller must see no
+ * values from tables. */
 typedef unsigned http_guard(void *arg, const struct stream *stream, struct slice path,
-                            struct slice authorization, struct buf *body);
+                            struct slice authorization, bool *is_redacted, struct buf *body);
 
 /* Owns no memory, and must outlive the server's connections. */
 struct http_pages {

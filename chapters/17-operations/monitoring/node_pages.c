@@ -261,11 +261,11 @@ static unsigned write_metrics(void *arg, struct buf *body) {
 
 void node_pages_add(struct http_pages *http, struct node_pages *pages) {
     http_pages_add(http,
-                   &(struct http_page){"/health", "application/json", write_health, pages, NULL});
+                   &(struct http_page){"/health", "application/json", write_health, .arg = pages});
     http_pages_add(http, &(struct http_page){"/health/storage", "application/json",
-                                             write_storage_health, pages, NULL});
-    http_pages_add(
-        http, &(struct http_page){"/health/live", "application/json", write_liveness, pages, NULL});
+                                             write_storage_health, .arg = pages});
+    http_pages_add(http, &(struct http_page){"/health/live", "application/json", write_liveness,
+                                             .arg = pages});
     http_pages_add(http, &(struct http_page){"/metrics", "text/plain; version=0.0.4", write_metrics,
-                                             pages, NULL});
+                                             .arg = pages});
 }

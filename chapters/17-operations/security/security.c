@@ -70,7 +70,7 @@ static unsigned refuse_page(struct buf *body, unsigned code, const char *text) {
 }
 
 static unsigned check_page(void *arg, const struct stream *stream, struct slice path,
-                           struct slice authorization, struct buf *body) {
+                           struct slice authorization, bool *is_redacted, struct buf *body) {
     struct authenticator *authenticator = arg;
     enum access_right right = access_rule_find(path)->right;
     if (right == RIGHT_NONE) return 200;
@@ -82,6 +82,7 @@ static unsigned check_page(void *arg, const struct stream *stream, struct slice 
     buf_deinit(&credentials.password);
     switch (status) {
     case STATUS_OK:
+        *is_redacted = !(identity.rights & RIGHT_ADMINISTER);
         if (identity.rights & right) return 200;
         /* Only after a 401 does a browser offer to sign in as another user. */
         return refuse_page(body, slice_equal(path, SLICE_LITERAL("/")) ? 401 : 403,

@@ -74,10 +74,10 @@ static void *node_start(struct env *env, const void *unused, struct error *error
     add_watches(node);
     http_pages_init(&node->pages, node->server, &http);
     http_pages_add(&node->pages,
-                   &(struct http_page){"/small", "text/plain", write_small, node, NULL});
-    http_pages_add(&node->pages, &(struct http_page){"/big", "text/plain", write_big, node, NULL});
+                   &(struct http_page){"/small", "text/plain", write_small, .arg = node});
+    http_pages_add(&node->pages, &(struct http_page){"/big", "text/plain", write_big, .arg = node});
     http_pages_add(&node->pages, &(struct http_page){"/slow", "text/plain", write_slow, node,
-                                                     "Stone: slate\r\n"});
+                                                     .headers = "Stone: slate\r\n"});
     struct port_protocol protocol = http_server_protocol(node->server);
     port_add(node->port, &protocol);
     return node;
