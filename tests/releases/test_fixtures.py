@@ -5,7 +5,7 @@ import shutil
 from cairntest.check import equal, test, within
 from cairntest.processes import CAIRN, run_program, temporary_directory, until
 from releases import (FIXTURES, FORMAT_1, LAYOUTS, LEVEL_0, LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8,
-                      LOWEST, RELEASE_0_10, RELEASE_0_11, UPGRADED, cairn, check_keys, cluster_of, expected,
+                      LEVEL_9, LOWEST, RELEASE_0_10, RELEASE_0_11, UPGRADED, cairn, check_keys, cluster_of, expected,
                       fingerprint, for_later_releases, levels, not_upgraded, run_checks, unpack, write_keys)
 from stored_json import check_documents
 
@@ -40,7 +40,7 @@ def a_cluster_of_release_n_is_upgraded_and_survives_a_crash_with_two_of_its_node
 @test
 def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
     """Each new function would make the stored calls ambiguous, or match them better."""
-    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8:
+    for release in LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8, LEVEL_9:
         with cluster_of("", 1, directory=unpack(release, "rocksdb")) as cluster:
             with cluster[1].connect(database="diary") as sql:
                 sql.run("CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE RETURN 1000")
@@ -49,7 +49,7 @@ def definitions_of_earlier_releases_keep_their_functions_beside_new_overloads():
                     equal("0", sql.query(f"INSERT INTO {table} (id) VALUES (99) RETURNING edits").value)
                 if release != LEVEL_3:
                     equal("300", sql.query("SELECT best()").value)
-                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8):
+                if release in (LEVEL_6, LEVEL_7, RELEASE_0_10, RELEASE_0_11, LEVEL_8, LEVEL_9):
                     sql.run("""CREATE FUNCTION own.sqrt(int, int DEFAULT 0) RETURNS int RETURN 0;
                         CREATE FUNCTION first_of(int[]) RETURNS int RETURN 0""")
                     equal([("104", "213")], sql.query("SELECT stored, own.bound_root(4) FROM own.both_roots").rows)
