@@ -24,7 +24,7 @@ def only_superusers_see_the_values_at_range_boundaries():
     with secure_cluster(1) as cluster:
         cluster.sql(f"{WATCHER}; CREATE USER root_user SUPERUSER PASSWORD 'secret-root'")
         cluster.sql("CREATE TABLE login (token text PRIMARY KEY)")
-        table = psql(cluster.libpq(), "SELECT pg_relation_filenode('login')")
+        table = psql(cluster.libpq(), "SELECT relfilenode FROM pg_class WHERE relname = 'login'")
         key, redacted = f"/{table}/1/'token-1234'", f"/{table}/1/\u2026"
         document(certificate="cairn")  # events are found by comparing two documents
         cluster.cairn("range", "split", key)
