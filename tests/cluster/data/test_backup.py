@@ -207,6 +207,25 @@ def a_dropped_table_comes_back_by_the_steps_of_the_runbook():
         equal("rope map tent", sql.query("SELECT string_agg(item, ' ' ORDER BY id) FROM orders").value)
 
 
+@test
+def the_steps_of_the_manual_undo_a_delete_and_duplicate_no_row():
+    section = Path(ROOT, "final/docs/backups.md").read_text().split("## Undoing a mistake")[1].split("\n#")[0]
+    with_key, last_without_key = re.findall(r"```sql\n(.*?)```", section, re.S)
+    without_key = with_key[:with_key.index("INSERT")] + last_without_key
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        for key, steps, expected in (("PRIMARY KEY", with_key, "1 2 3"), ("", with_key, "2 3"),
+                                     ("", without_key, "1 2 3")):
+            sql.run(f"CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY {key}, total int)")
+            sql.run("INSERT INTO orders (total) VALUES (10), (20), (30)")
+            script = steps.replace("'-2m'", sql.query(NOW).value).encode()
+            sql.run("DELETE FROM orders WHERE id = 1")
+            code, text = run_program([program("psql"), "-Xq", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p",
+                                      cluster.port], cwd=temporary_directory(), input=script, stdin=None)
+            equal(expected == "1 2 3", code == 0, text)
+            equal(expected, sql.query("SELECT string_agg(id::text, ' ' ORDER BY id) FROM orders").value)
+            sql.run("DROP TABLE orders")
+
+
 BALANCES = "SELECT cluster_logical_timestamp(), sum(balance), array_agg(balance ORDER BY id) FROM accounts"
 
 
