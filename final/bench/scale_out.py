@@ -33,7 +33,8 @@ def emulated_cluster(nodes: int) -> Iterator[Server]:
     """Its nodes run at full speed until slow_down."""
     cluster = processes.Cluster(1, ["--cache=128M", *(["--leaders-apart"] if nodes <= 3 else [])], room=nodes)
     library, slow_from = Path(cluster.directory, "slow_machine.so"), Path(cluster.directory, "slow_from")
-    servers.call(os.environ.get("CC") or "cc", "-O2", "-D_GNU_SOURCE", f"-DSLOWDOWN={SLOWDOWN}", "-fPIC", "-shared",
+    servers.call(*(os.environ.get("CC") or "cc").split(),
+                 "-O2", "-D_GNU_SOURCE", f"-DSLOWDOWN={SLOWDOWN}", "-fPIC", "-shared",
                  "-o", library, f"{ROOT}/tests/cluster/slow_machine.c", "-ldl")
     slow_from.write_bytes(bytes(64))
     env = os.environ | {"LD_PRELOAD": str(library), "SLOW_FROM": str(slow_from)}

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Finds, installs and describes what Cairn is built with. POSIX sh: it must run where nothing is.
 #
+#   deps.sh cc [install]      prints the compiler for a user who has not set CC; it may install one first
 #   deps.sh compiler          prints why $CC cannot build Cairn, or nothing if it can
 #   deps.sh install FILE...   installs what is missing with the machine's package manager, or see deps_cache.sh
 #   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
@@ -22,11 +23,22 @@
 set -eu
 command=$1
 shift
-CC=${CC:-cc}
 
-# The compiler is never installed here, because most systems package an older one.
+# is_new_enough COMMAND. Like $CC, the command may have several words, so it is never quoted.
+is_new_enough() { printf '#if __clang_major__ < 22 && __GNUC__ < 16\n#error\n#endif\n' | $1 -E - >/dev/null 2>&1; }
+
+default_compiler() {
+    for name in cc gcc-16 clang-22 clang; do
+        if is_new_enough $name; then echo $name; return; fi
+    done
+    return 1
+}
+
+if [ "$command" = cc ] && default_compiler; then exit; fi
+CC=${CC:-$(default_compiler || echo cc)}
+
 if [ "$command" = compiler ]; then
-    printf '#if __clang_major__ < 22 && __GNUC__ < 16\n#error\n#endif\n' | $CC -E - >/dev/null 2>&1 && exit
+    is_new_enough "$CC" && exit
     found=$($CC --version 2>/dev/null | sed q)
     echo "Cairn needs GCC 16 or Clang 22, or newer, but $CC is ${found:-not installed}." \
         "Install one and set CC to it, as in: export CC=gcc-16"
@@ -80,7 +92,7 @@ present() {
     case $1 in
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
-    header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" $CACHE_CFLAGS -E - ;; # used on Linux only
+    header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | $CC $CACHE_CFLAGS -E - ;; # used on Linux only
     llvm:*) command -v "${1#llvm:}-22" || "${1#llvm:}" --version | awk -F 'version ' '$2 + 0 >= 22' | grep . ;;
     tool:libfuzzer) echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' |
         "$(command -v clang-22 || echo clang)" -fsanitize=fuzzer,address -x c - -o /dev/null ;;
@@ -90,7 +102,7 @@ present() {
     tool:dot) echo 'graph {}' | dot -Tsvg ;; # these may be there and lack their plugins or modules
     tool:flake8 | tool:mypy) "${1#tool:}" --version ;;
     tool:*) command -v "${1#tool:}" ;;
-    header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" $BREW_CFLAGS $CACHE_CFLAGS -E - ;;
+    header:*) printf '#include <%s>\n' "${1#header:}" | $CC $BREW_CFLAGS $CACHE_CFLAGS -E - ;;
     library:*) present "header:${1#library:}.h" || present "header:lib${1#library:}.h" ;;
     file:*) [ -e "${1#file:}" ] || [ -e "$ROOT${1#file:}" ] ;;
     python:*) /usr/bin/python3 -c "import ${1#python:}" || python3 -c "import ${1#python:}" || cairn-python3 -c "import ${1#python:}" ;;
@@ -233,7 +245,7 @@ build_llhttp() (
     cd "$scratch" || exit 1
     if ! files=$(dpkg -L node-llhttp 2>/dev/null); then download node-llhttp && files=$(find files) || exit 1; fi
     for name in llhttp.h llhttp.c api.c http.c copyright; do cp "$(echo "$files" | grep "/$name$" | head -n 1)" . || exit 1; done
-    "$CC" -O2 -fPIC -w -I. -DLLHTTP_STRICT_MODE=1 -c llhttp.c api.c http.c && ar rcs libllhttp.a ./*.o || exit 1
+    $CC -O2 -fPIC -w -I. -DLLHTTP_STRICT_MODE=1 -c llhttp.c api.c http.c && ar rcs libllhttp.a ./*.o || exit 1
     version=$(awk '/^#define LLHTTP_VERSION_/ { printf "%s%s", dot, $3; dot = "." }' llhttp.h)
     printf '%s\n' "copyright=$LLHTTP/copyright" "Name: libllhttp" "Description: built from node-llhttp" "Version: $version" \
         "Cflags: -I$LLHTTP" "Libs: $LLHTTP/libllhttp.a" >libllhttp.pc
@@ -347,6 +359,22 @@ install() {
     [ -z "$still" ] || { printf 'make deps: still missing after the installation:\n%s\n' "$still" >&2; exit 1; }
 }
 
+# Debian 12 and 13 offer only Clang, whose sanitizers, which the grader needs, are a package of their own. With the C
+# library among the wanted packages, nothing is unpacked into the user's cache, where a compiler would not work.
+install_compiler() {
+    case $(manager) in '' | brew) return ;; esac
+    packages='clang-22 libclang-rt-22-dev'
+    ! apt_has gcc-16 || packages=gcc-16
+    wanted=$(printf '%s\n' "tool:cc $packages" 'header:stdio.h libc6-dev')
+    install_packages
+    default_compiler >/dev/null || cat <<'END'
+make deps: this system's packages have no such compiler. With micromamba, conda-forge has one:
+
+    micromamba create -y -p ~/gcc-16 -c conda-forge gcc=16 && export CC="$HOME/gcc-16/bin/gcc --sysroot=/"
+
+END
+}
+
 # Whether one of the packages of a deps file is in the user's cache.
 is_cached() {
     [ -d "$ROOT" ] || return 1
@@ -374,7 +402,7 @@ variables() {
     # iconv is in the C library, unless the header is that of libiconv, as on macOS and with conda-forge.
     # shellcheck disable=SC2046
     if [ "$(uname)" = Darwin ] ||
-        echo '#include <iconv.h>' | "$CC" $(pkg-config --silence-errors --cflags libutf8proc) -E - | grep -q libiconv_open; then
+        echo '#include <iconv.h>' | $CC $(pkg-config --silence-errors --cflags libutf8proc) -E - | grep -q libiconv_open; then
         echo "PKG_LIBS.12-values += -liconv"
     fi
     ! lines "$@" | grep -q '^rocksdb' || rocksdb_variables
@@ -397,7 +425,7 @@ quick_linker() {
     [ "$(uname)" = Linux ] || return 0
     program=$(mktemp)
     for linker in lld mold gold; do
-        if echo 'int main(void) { return 0; }' | "$CC" -fuse-ld=$linker -x c - -o "$program" >/dev/null 2>&1; then
+        if echo 'int main(void) { return 0; }' | $CC -fuse-ld=$linker -x c - -o "$program" >/dev/null 2>&1; then
             echo "-fuse-ld=$linker"
             break
         fi
@@ -413,7 +441,7 @@ static_rocksdb() {
     program=$(mktemp)
     # shellcheck disable=SC2086
     if echo 'int rocksdb_open(void); int main(void) { return rocksdb_open(); }' |
-        "$CC" -x c - -x none -o "$program" -pthread $CACHE_LIBS $libs -lm -ldl >/dev/null 2>&1; then echo "$libs"; fi
+        $CC -x c - -x none -o "$program" -pthread $CACHE_LIBS $libs -lm -ldl >/dev/null 2>&1; then echo "$libs"; fi
     rm -f "$program"
 }
 
@@ -421,7 +449,8 @@ version() { command -v "$1" >/dev/null 2>&1 && printf '  %-22s %s\n' "$1" "$("$@
 
 doctor() {
     echo "Tools"
-    for tool in "$CC" make python3 node git psql; do version "$tool" --version; done
+    printf '  %-22s %s\n' "$CC" "$($CC --version 2>/dev/null | sed q | grep . || echo missing)"
+    for tool in make python3 node git psql; do version "$tool" --version; done
     sh "$0" compiler
     echo "Dependencies"
     lines "$@" | while read -r thing packages; do
@@ -444,10 +473,11 @@ PY
 }
 
 case $command in
+cc) [ $# -eq 0 ] || (install_compiler >&2) || true; default_compiler || echo cc ;;
 install) install "$@"; refuse_unsafe_rocksdb "$@" ;;
 make) variables "$@" ;;
 packages) manager=$1; shift; lines "$@" | packages_for "$manager"; echo ;;
 pkg-config) pkg-config "$@" ;;
 doctor) doctor "$@" ;;
-*) echo "deps.sh: compiler, install, make, packages, pkg-config, path or doctor" >&2; exit 2 ;;
+*) echo "deps.sh: cc, compiler, install, make, packages, pkg-config, path or doctor" >&2; exit 2 ;;
 esac

@@ -12,7 +12,7 @@ ROOT=$CACHE/root
 
 # Makes the rest of deps.sh find what is in the cache.
 use_cache() {
-    LIBRARIES=usr/lib/$("$CC" -print-multiarch)
+    LIBRARIES=usr/lib/$($CC -print-multiarch)
     CACHE_CFLAGS="-isystem $ROOT/usr/include -isystem $ROOT/usr/include/${LIBRARIES##*/}"
     LIBRARY_DIRS=$ROOT/$LIBRARIES:$ROOT/usr/lib:$ROOT/${LIBRARIES#usr/}
     # Unlike the newer DT_RUNPATH, DT_RPATH also applies to the libraries that those libraries need.

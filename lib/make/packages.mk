@@ -4,7 +4,12 @@
 DEPS         = CC="$(CC)" sh lib/make/deps.sh
 INSTALL_DEPS = $(DEPS) install
 
-ifneq ($(filter-out clean uninstall help doctor,$(GOALS_ASKED)),)
+NEEDS_COMPILER := $(filter-out clean uninstall help doctor,$(GOALS_ASKED))
+ifneq ($(filter default undefined,$(origin CC)),)
+CC := $(or $(shell sh lib/make/deps.sh cc $(if $(IS_DRY_RUN),,$(if $(NEEDS_COMPILER),install))),cc)
+endif
+
+ifneq ($(NEEDS_COMPILER),)
 COMPILER_PROBLEM := $(shell $(DEPS) compiler)
 $(if $(COMPILER_PROBLEM),$(error $(COMPILER_PROBLEM)))
 endif

@@ -7,6 +7,7 @@ import atexit
 import glob
 import os
 import resource
+import shlex
 import shutil
 import signal
 import subprocess
@@ -20,6 +21,7 @@ from cairntest.ports import free_ports
 from cairntest.stir import stir
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+COMPILER = shlex.split(os.environ.get("CC") or "cc")
 BUILD = os.path.abspath(os.environ.get("BUILD", os.path.join(ROOT, "build")))
 CAIRND = os.path.join(BUILD, "cairnd")
 CAIRN = os.path.join(BUILD, "cairn")

@@ -420,12 +420,12 @@ def check_headings():
 
 def check_headers():
     """A header is complete: it compiles alone under the include path of its layer."""
-    compiler = os.environ.get("CC", "cc")
+    compiler = shlex.split(os.environ.get("CC", "cc"))
     flags = shlex.split(os.environ.get("CPPFLAGS", ""))
 
     def compile_alone(path):
         quote = [word for d in visible_dirs(path) for word in ("-iquote", d, "-iquote", generated_dir(d))]
-        command = [compiler, "-std=c23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Wshadow", "-Wconversion",
+        command = [*compiler, "-std=c23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Wshadow", "-Wconversion",
                    "-Werror", "-fsyntax-only", *quote, *flags, "-x", "c", "-"]
         text = f'#include "{os.path.basename(path)}"\n#include "{os.path.basename(path)}"\n'
         return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE,

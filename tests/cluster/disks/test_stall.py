@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from cairntest.check import equal, say, skip, slow, test, within
-from cairntest.processes import SLOW, Cluster, until
+from cairntest.processes import COMPILER, SLOW, Cluster, until
 from helpers.clients import CLUSTER_TESTS
 from helpers.faulty_disk import Writer
 from helpers.nodes import leader_of_everything, page
@@ -20,7 +20,7 @@ def cluster_with_faulty_disks():
         skip("syncs are delayed on Linux, in nodes without a sanitizer")
     cluster = Cluster()
     library = os.path.join(cluster.directory, "slow_disk.so")
-    subprocess.run([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
+    subprocess.run([*COMPILER, "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
                     os.path.join(CLUSTER_TESTS, "slow_disk.c")], check=True)
     for node in cluster.nodes:
         node.start(env={**os.environ, "LD_PRELOAD": library, "SLOW_DISK": f"{node.data}.delay",

@@ -10,7 +10,7 @@ import time
 
 from cairntest import pgwire
 from cairntest.check import skip
-from cairntest.processes import ENGINE, SLOW, Cluster, temporary_directory, until
+from cairntest.processes import COMPILER, ENGINE, SLOW, Cluster, temporary_directory, until
 from helpers.clients import CLUSTER_TESTS
 
 
@@ -19,7 +19,7 @@ def library():
     if sys.platform != "linux" or SLOW > 1 or ENGINE or os.environ.get("CLUSTER_STIR"):
         skip("it needs Linux, RocksDB, stable leaders and nodes without a sanitizer")
     path = os.path.join(temporary_directory(), "faulty_disk.so")
-    subprocess.run([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", path,
+    subprocess.run([*COMPILER, "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", path,
                     os.path.join(CLUSTER_TESTS, "faulty_disk.c"), "-ldl"], check=True)
     return path
 

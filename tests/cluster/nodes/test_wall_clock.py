@@ -10,7 +10,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 from cairntest.check import equal, fails, needs_linux, say, skip, slow, test, within
-from cairntest.processes import Cluster, temporary_directory, until
+from cairntest.processes import COMPILER, Cluster, temporary_directory, until
 from helpers.clients import CLUSTER_TESTS
 from helpers.nodes import cairn
 
@@ -21,7 +21,7 @@ def cluster_with_movable_clocks(nodes):
     needs_linux("LD_PRELOAD")
     cluster = Cluster(nodes=nodes)
     library = os.path.join(cluster.directory, "wall_clock.so")
-    subprocess.run([os.environ.get("CC") or "cc", "-fPIC", "-shared", "-o", library,
+    subprocess.run([*COMPILER, "-fPIC", "-shared", "-o", library,
                     Path(CLUSTER_TESTS, "wall_clock.c")], check=True)
     for node in cluster.nodes:
         offset = Path(f"{node.data}.offset")

@@ -9,7 +9,7 @@ import subprocess
 
 from cairntest import processes
 from cairntest.check import equal, needs_linux, say, skip, test
-from cairntest.processes import CAIRND, Cluster, SLOW
+from cairntest.processes import CAIRND, COMPILER, Cluster, SLOW
 from helpers.clients import CLUSTER_TESTS
 
 PAGE = os.path.join(processes.ROOT, "final", "life-of-a-statement.md")
@@ -61,7 +61,7 @@ def start_watched(cluster):
     """What each node reports is in its file; {node: file}."""
     needs_linux("LD_PRELOAD")
     library, reports = os.path.join(cluster.directory, "copies.so"), {}
-    subprocess.run([os.environ.get("CC") or "cc", "-std=c23", "-D_GNU_SOURCE", "-O1", "-fno-builtin", "-fPIC", "-shared",
+    subprocess.run([*COMPILER, "-std=c23", "-D_GNU_SOURCE", "-O1", "-fno-builtin", "-fPIC", "-shared",
                     "-o", library, os.path.join(CLUSTER_TESTS, "copies.c"), "-ldl"], check=True)
     for node in cluster.nodes:
         reports[node] = os.path.join(cluster.directory, f"copies{node.number}")

@@ -14,7 +14,7 @@ from cairntest import check
 from cairntest.check import equal, fails, needs_linux, not_within, skip, slow, test, within
 from cairntest.etcd_tools import ENV, Http
 from cairntest.ports import is_listening
-from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, run_program, temporary_directory, until
+from cairntest.processes import CAIRN, CAIRND, COMPILER, SLOW, Cluster, run_program, temporary_directory, until
 from helpers.clients import CLUSTER_TESTS
 from helpers.nodes import metric, page
 
@@ -40,7 +40,7 @@ def sandbox():
     if SLOW > 1:
         skip("a sanitizer must be the first library")
     library = os.path.join(os.path.dirname(public_programs()[0]), "sandbox.so")
-    equal(0, *run_program([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
+    equal(0, *run_program([*COMPILER, "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", library,
                            os.path.join(CLUSTER_TESTS, "sandbox.c"), "-ldl"]))
     os.chmod(library, 0o755)
     return {"LD_PRELOAD": library}

@@ -34,3 +34,14 @@ def only_superusers_see_the_values_at_range_boundaries():
             assert all(redacted in keys for keys in boundaries(text)), text
             assert "1234" not in "".join(set.union(*boundaries(text))) and "token-" not in text, text
         assert "token-" not in cluster.curl("/metrics", certificate="pg_monitor")
+
+
+@test
+def the_error_of_a_job_shows_no_row_to_a_monitor():
+    with secure_cluster(1) as cluster:
+        cluster.sql(f"{WATCHER}; CREATE TABLE login (token text); INSERT INTO login VALUES ('token-1234')")
+        cluster.cairn("sql", "-c", "CREATE INDEX ON login ((token::int))", status=1)
+        within(psql(cluster.libpq(), "SHOW JOBS"), "token-1234")
+        jobs = psql(cluster.libpq("watcher", "secret-watch"), "SHOW JOBS")
+        within(jobs, "CREATE INDEX", "SQLSTATE 22P02")
+        assert "token-1234" not in jobs, jobs
