@@ -117,8 +117,8 @@ static bool poll_client(struct client *client, uint16_t port) {
         if (status != STATUS_WOULD_BLOCK) disconnect(client);
     } else if (env_now_ns(env) - client->dialled_ns >= RECONNECT_NS) {
         client->dialled_ns = env_now_ns(env);
-        client->connection =
-            sql_client_dial(env, "127.0.0.1", port, "cairn", "cairn", true, TIMEOUT_NS);
+        client->connection = sql_client_dial(env, "127.0.0.1", port, "cairn", "cairn",
+                                             SQL_CLIENT_DIRECT, TIMEOUT_NS);
     }
     return false;
 }

@@ -10,7 +10,10 @@ FROM debian:trixie-slim
 COPY --from=build /src/build/cairn_*.deb /tmp/
 # New volumes inherit the owner of these directories. Prometheus's image has the same user ID,
 # so it can read the key that compose.yaml creates for it.
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/cairn_*.deb \
+# From Debian 13 on, time zones such as US/Eastern are in a package of their own.
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends /tmp/cairn_*.deb '?exact-name(tzdata-legacy)' \
+    && test -e /usr/share/zoneinfo/US/Eastern \
     && cairnd --version \
     && rm -rf /tmp/cairn_*.deb /var/lib/apt/lists/* \
     && install -d -m 700 -o 65534 -g 65534 /var/lib/cairn /certs/admin /certs/node /certs/monitor

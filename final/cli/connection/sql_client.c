@@ -302,12 +302,19 @@ static enum status wait_ready(struct sql_client *client, uint64_t timeout_ns, st
 /* ---- asking ---------------------------------------------------------------------------------- */
 
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
-                                   const char *user, const char *database, bool is_direct,
+                                   const char *user, const char *database, unsigned settings,
                                    uint64_t timeout_ns) {
     static const struct stream_handler handler = {
         .on_input = on_input, .on_drain = send_copy_data, .on_close = on_close};
-    const char *const settings[] = {"application_name", "cairn", is_direct ? "cairn.direct" : NULL,
-                                    "on", NULL};
+    const char *pairs[7] = {"application_name", "cairn"}, **next = &pairs[2]; /* ends with NULL */
+    if (settings & SQL_CLIENT_DIRECT) {
+        *next++ = "cairn.direct";
+        *next++ = "on";
+    }
+    if (settings & SQL_CLIENT_UTC) {
+        *next++ = "TimeZone";
+        *next++ = "UTC";
+    }
     struct sql_client *client = MEM_NEW(struct sql_client);
     client->env = env;
     client->port = port;
@@ -318,7 +325,7 @@ struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t p
     offer_protocol(client->stream);
     struct buf packet = BUF_INIT;
     if (process_login != NULL && process_login->user != NULL) user = process_login->user;
-    pg_send_startup(&packet, user, database, settings);
+    pg_send_startup(&packet, user, database, pairs);
     stream_write(client->stream, buf_slice(&packet));
     buf_deinit(&packet);
     return client;
@@ -337,7 +344,7 @@ enum status sql_client_await_startup(struct sql_client *client,
 enum status sql_client_connect(struct env *env, const char *host, uint16_t port, const char *user,
                                const char *database, uint64_t timeout_ns, struct sql_client **out,
                                struct error *error) {
-    struct sql_client *client = sql_client_dial(env, host, port, user, database, false, timeout_ns);
+    struct sql_client *client = sql_client_dial(env, host, port, user, database, 0, timeout_ns);
     enum status status = wait_ready(client, timeout_ns, error);
     if (status == STATUS_OK) {
         *out = client;

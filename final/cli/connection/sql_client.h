@@ -58,10 +58,16 @@ enum status sql_client_query(struct sql_client *client, struct slice sql,
                              const struct sql_client_handler *handler, void *arg,
                              uint64_t timeout_ns, bool *failed, struct error *error) MUST_CHECK;
 
+/* What a session sets when it connects. */
+enum sql_client_setting {
+    SQL_CLIENT_DIRECT = 1 << 0, /* cairn.direct */
+    SQL_CLIENT_UTC = 1 << 1     /* TimeZone */
+};
+
 /* The same without running the loop, for an env that somebody else runs (a simulated machine's):
- * dial, look until the client is ready, ask, look again. `is_direct` sets cairn.direct. */
+ * dial, look until the client is ready, ask, look again. `settings` combines those above. */
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
-                                   const char *user, const char *database, bool is_direct,
+                                   const char *user, const char *database, unsigned settings,
                                    uint64_t timeout_ns);
 /* Runs the loop until a client that was just dialed, or whose query has timed out, is ready. The
  * handler hears the server's notices and parameters. Fails as sql_client_connect does; the caller
