@@ -105,7 +105,8 @@ void parser_advance(struct parser *parser) {
     parser->first = (parser->first + 1) % PARSER_LOOKAHEAD;
     parser->token_count--;
     /* Last: giving up puts an end where the current token is. */
-    if (!pace_step(arena_pace(parser->arena), STEPS_A_TOKEN)) check_budget(parser);
+    if (!pace_step(arena_pace(parser->arena), STEPS_A_TOKEN) || parser->arena->over_budget)
+        check_budget(parser);
 }
 
 bool parser_at_ahead(struct parser *parser, uint32_t n, enum sql_keyword keyword) {

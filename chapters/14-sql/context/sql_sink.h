@@ -46,7 +46,7 @@ struct sql_sink_ops {
     /* COPY. Optional: without copy_begin, COPY is refused. If `from` is true, copy_read returns the
      * client's data in chunks of any size, each valid until the next call, and an empty chunk at
      * the end. It returns INVALID, with the reason in `error`, if the client aborts. Otherwise
-     * copy_write sends one row per call. */
+     * copy_write sends one row per call, and an empty chunk only when all rows have been sent. */
     enum status (*copy_begin)(void *arg, bool from, bool binary, size_t column_count);
     enum status (*copy_read)(void *arg, struct slice *data, struct sql_error *error);
     enum status (*copy_write)(void *arg, struct slice data);

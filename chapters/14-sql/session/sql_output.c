@@ -2,6 +2,7 @@
 #include "sql_client_text.h"
 #include "sql_copy.h"
 #include "sql_statement.h"
+#include "sql_stored_result.h"
 #include "sql_system.h"
 
 static bool is_binary(const struct sql_context *context, size_t column) {
@@ -11,6 +12,11 @@ static bool is_binary(const struct sql_context *context, size_t column) {
 
 enum status sql_give_rows(struct sql_context *context, const struct sql_batch *batch,
                           struct sql_error *error) {
+    struct sql_stored_result *storing = sql_session_of(context)->storing;
+    if (storing != NULL) {
+        context->gave_out = context->cannot_repeat = true; /* a cursor has moved */
+        return sql_stored_result_add(storing, batch, error);
+    }
     struct arena names;
     struct sql_batch shown = *batch;
     arena_init_from(&names, &context->memory);

@@ -9,6 +9,7 @@
 #include "sql_references.h"
 #include "sql_run.h"
 #include "sql_statement.h"
+#include "sql_stored_result.h"
 #include "sql_transaction.h"
 
 struct sql_portal *sql_session_portal(struct sql_session *session, const char *name) {
@@ -25,6 +26,7 @@ void sql_session_close_portal(struct sql_session *session, const char *name) {
         *at = portal->next;
         session->portal_count--;
         sql_run_free(portal->run);
+        sql_stored_result_free(portal->stored);
         sql_prepared_release(portal->prepared);
         arena_deinit(&portal->arena);
         budget_deinit(&portal->memory);
@@ -169,8 +171,7 @@ enum status sql_session_bind(struct sql_session *session, const char *name,
     portal->session = session;
     portal->name = arena_strdup(&portal->arena, name);
     portal->savepoints = context->savepoint_count;
-    portal->prepared = prepared;
-    prepared->references++;
+    portal->prepared = sql_prepared_for_portal(session, prepared, &portal->arena);
     portal->next = session->portals;
     session->portals = portal;
     session->portal_count++;
@@ -234,13 +235,16 @@ enum status sql_portal_execute(struct sql_portal *portal, uint64_t max_rows, boo
                                bool *suspended, char *tag, struct sql_error *error) {
     *suspended = false;
     tag[0] = '\0';
-    if (portal->prepared->statement == NULL) return STATUS_OK;
-    if (portal
-            ->done) { /* PostgreSQL: one that has given all its rows gives none when asked again */
+    const struct ast_statement *statement = portal->prepared->statement;
+    if (statement == NULL) return STATUS_OK;
+    if (portal->done) { /* as in PostgreSQL, it returns no rows when it is executed again */
         snprintf(tag, SQL_TAG_MAX, "%s",
-                 portal->prepared->statement->kind == AST_SELECT ? "SELECT 0" : portal->tag);
+                 statement->kind == AST_SELECT  ? "SELECT 0"
+                 : statement->kind == AST_FETCH ? "FETCH 0"
+                                                : portal->tag);
         return STATUS_OK;
     }
+    if (statement->kind == AST_COPY) max_rows = 0; /* its data is not a result */
     struct sql_execution_request request = {.prepared = portal->prepared,
                                             .values = portal->values,
                                             .memory = &portal->memory,

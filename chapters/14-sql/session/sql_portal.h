@@ -15,6 +15,7 @@ struct sql_portal {
     struct sql_datum *values;
     const struct sql_datum *unresolved; /* the values as bound, if some need the catalog; or NULL */
     struct sql_run *run;                /* under way, suspended; NULL otherwise */
+    struct sql_stored_result *stored;   /* instead of `run`, for a utility statement */
     bool done;
     bool declared; /* by SQL, as a cursor */
     bool failed;   /* in a FETCH: its run cannot go on, even after ROLLBACK TO */

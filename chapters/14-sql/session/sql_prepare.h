@@ -25,6 +25,11 @@ void sql_prepared_close_all(struct sql_session *session);
  * when a client was told other columns before. */
 enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *prepared,
                               struct sql_error *error) MUST_CHECK;
+/* Returns a reference to the statement that a new portal runs. That is `prepared`, except for FETCH
+ * and EXECUTE: their portal gets a copy with the columns of the cursor or statement that has the
+ * name now. The copy borrows from `arena`. Never suspends. */
+struct sql_prepared *sql_prepared_for_portal(struct sql_session *session,
+                                             struct sql_prepared *prepared, struct arena *arena);
 /* Binds and plans a copy of `generic`, which has just been bound, with `values` as constants. The
  * caller releases *out, which borrows the values and is NULL after a failure. UNSUPPORTED if a name
  * has come to mean another object. */

@@ -15,7 +15,6 @@ enum status pg_copy_begin(void *arg, bool from, bool binary, size_t column_count
 
 void pg_copy_end(void *arg) {
     struct pg_connection *connection = arg;
-    if (connection->copy == PG_COPY_OUT) pg_put_copy_done(&connection->out);
     connection->copy = PG_NO_COPY;
     buf_swap(&connection->message, &connection->aside);
     buf_deinit(&connection->aside);
@@ -23,6 +22,10 @@ void pg_copy_end(void *arg) {
 
 enum status pg_copy_write(void *arg, struct slice data) {
     struct pg_connection *connection = arg;
+    if (data.len == 0) { /* drivers take CopyDone for a complete export */
+        pg_put_copy_done(&connection->out);
+        return STATUS_OK;
+    }
     pg_put_copy_data(&connection->out, data);
     return pg_write_some(connection);
 }

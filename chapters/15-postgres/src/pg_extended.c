@@ -93,8 +93,6 @@ static struct sql_prepared *find_prepared(struct pg_connection *connection, cons
 static bool check_counts(const struct pg_bind *bind, const struct sql_prepared *prepared,
                          struct sql_error *error) {
     size_t parameters = sql_prepared_parameter_count(prepared);
-    size_t columns;
-    (void)sql_prepared_columns(prepared, &columns);
     if (bind->format_count > 1 && bind->format_count != bind->value_count)
         (void)sql_error_set(error, SQLSTATE_PROTOCOL_VIOLATION,
                             "bind message has %u parameter formats but %u parameters",
@@ -104,19 +102,23 @@ static bool check_counts(const struct pg_bind *bind, const struct sql_prepared *
             error, SQLSTATE_PROTOCOL_VIOLATION,
             "bind message supplies %u parameters, but prepared statement \"%s\" requires %zu",
             bind->value_count, text(bind->statement), parameters);
-    else if (bind->result_format_count > 1 && columns > 0 && bind->result_format_count != columns)
-        (void)sql_error_set(error, SQLSTATE_PROTOCOL_VIOLATION,
-                            "bind message has %u result formats but query has %zu columns",
-                            bind->result_format_count, columns);
     else
         return true;
     return false;
 }
 
-static bool check_records(const struct pg_bind *bind, const struct sql_prepared *prepared,
+/* The result formats must suit the portal's columns, which may differ from its statement's. */
+static bool check_columns(const struct pg_bind *bind, const struct sql_portal *portal,
                           struct sql_error *error) {
     size_t count;
-    const struct sql_result_column *columns = sql_prepared_columns(prepared, &count);
+    const struct sql_result_column *columns =
+        sql_prepared_columns(sql_portal_prepared(portal), &count);
+    if (bind->result_format_count > 1 && count > 0 && bind->result_format_count != count) {
+        (void)sql_error_set(error, SQLSTATE_PROTOCOL_VIOLATION,
+                            "bind message has %u result formats but query has %zu columns",
+                            bind->result_format_count, count);
+        return false;
+    }
     for (size_t i = 0; i < count; i++) {
         if (!columns[i].is_record ||
             pg_format_at(bind->result_formats, bind->result_format_count, (uint16_t)i) == PG_TEXT)
@@ -179,8 +181,7 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
     struct sql_prepared *prepared = find_prepared(connection, text(bind.statement), error);
     if (!prepared || !check_counts(&bind, prepared, error) ||
         !check_formats(bind.formats, bind.format_count, error) ||
-        !check_formats(bind.result_formats, bind.result_format_count, error) ||
-        !check_records(&bind, prepared, error))
+        !check_formats(bind.result_formats, bind.result_format_count, error))
         return false;
     struct arena arena;
     struct budget memory; /* an array or a document takes many times the bytes of its text */
@@ -189,7 +190,7 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
     memory.pace = &pace;
     arena_init_from(&arena, &memory);
     struct sql_datum *values = ARENA_ARRAY(&arena, struct sql_datum, (size_t)bind.value_count + 1);
-    struct sql_portal *portal;
+    struct sql_portal *portal = NULL;
     struct expect_scope expectations;
     expect_scope_enter(&expectations, &pace, NULL);
     enum status status = read_values(&bind, prepared, connection->session, &arena, values, error);
@@ -202,7 +203,7 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
                                   error);
     arena_deinit(&arena);
     budget_deinit(&memory);
-    if (status != STATUS_OK) return false;
+    if (status != STATUS_OK || !check_columns(&bind, portal, error)) return false;
     remember_formats(connection, &bind);
     connection->bound = portal;
     connection->holds_bind_complete = true;
