@@ -99,7 +99,7 @@ def numbered_block(rng, number, is_sound=False):
     steps = [[insert], [f"INSERT INTO note SELECT {number},", "pg_sleep(0.02)::text;"],
              ["COPY note FROM stdin;", f"{number}\t{insert}", "\\."]]
     first = rng.choice([["BEGIN;", insert], [f"BEGIN; {insert}"], ["BEGIN; INSERT INTO note", f"VALUES ({number});"],
-                        ["BEGIN;", insert] if is_sound else [f"BEGIN; SELCT 1; {insert}"]])
+                        ["BEGIN;", insert] if is_sound else ["BEGIN; SELCT 1;", insert]])
     rest = [line for _ in range(BLOCK_ROWS - 1) for line in rng.choice(steps)]
     return [*first, *rest, "COMMIT;" if is_sound else rng.choice(["COMMIT;", "COMMIT;", "ROLLBACK;"])]
 
@@ -131,7 +131,7 @@ def harmless_failure(rng):
     failure = rng.choice(FAILURES)
     return rng.choice([
         [f"SELECT 1 AS temp; {failure}"], [f"SET LOCAL search_path = staging; {failure}"], ["SET absent = 1;"],
-        [f"SET work_mem = '8MB'; {failure} SELECT 1;"],
+        [f"SET work_mem = '8MB'; {failure}"],
         [f"BEGIN; SET search_path = staging; {failure}", "ROLLBACK;"],
         [f"BEGIN; SET work_mem = '8MB'; COMMIT; {failure}"],
         ["BEGIN;", f"SET search_path = staging; {failure}", "ROLLBACK;"], [f"DO $$BEGIN END$$; {failure}"]])

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 #include <wchar.h>
@@ -343,30 +344,56 @@ void terminal_use_completion(bool (*complete)(void *arg, struct terminal_complet
 
 /* ---- history --------------------------------------------------------------------------------- */
 
-/* Opens the file for appending, and locks it until it is closed. NULL on failure. */
+static const char history_header[] = "_HiStOrY_V2_\n";
+
+/* Opens the file for reading and appending, and locks it until it is closed. NULL on failure, and
+ * unless it is a regular file: people link it to the null device to keep no history. */
 static FILE *open_history_file(void) {
-    int fd = open(editor.history_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+    struct stat info;
+    if (stat(editor.history_path, &info) == 0 && !S_ISREG(info.st_mode)) return NULL;
+    int fd = open(editor.history_path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return NULL;
     (void)flock(fd, LOCK_EX);
-    return fdopen(fd, "a");
+    return fdopen(fd, "a+");
+}
+
+/* Keeps only the file's last `count` entries, byte for byte. libedit would garble wide spaces. */
+static void trim_history_file(FILE *file, size_t count) {
+    struct buf text = BUF_INIT;
+    rewind(file);
+    for (int byte; count > 0 && (byte = getc(file)) != EOF;)
+        buf_append_byte(&text, (uint8_t)byte);
+    size_t start = text.len;
+    for (size_t ends = 0; start > 0; start--)
+        if (text.data[start - 1] == '\n' && ++ends > count) break;
+    if (!ferror(file) && ftruncate(fileno(file), 0) == 0) {
+        rewind(file);
+        (void)fputs(history_header, file);
+        if (start < text.len) (void)fwrite(text.data + start, 1, text.len - start, file);
+    }
+    buf_deinit(&text);
 }
 
 void terminal_use_history_file(const char *path) {
     HistEvent event;
+    struct stat info;
     open_editor();
     editor.history_path = path;
-    FILE *locked = open_history_file();
-    int entries = history(editor.history, &event, H_LOAD, path);
-    /* The file is rewritten only here: if it is not a history, or to drop its oldest entries. */
-    if (entries < 0 || entries > HISTORY_ENTRIES) history(editor.history, &event, H_SAVE, path);
-    if (locked != NULL) (void)fclose(locked);
+    FILE *file = open_history_file();
+    if (stat(path, &info) == 0 && S_ISREG(info.st_mode)) { /* it may be read-only */
+        int entries = history(editor.history, &event, H_LOAD, path);
+        /* It is rewritten only here: if it is not a history, or to drop its oldest entries. */
+        if (file != NULL && (entries < 0 || entries > HISTORY_ENTRIES))
+            trim_history_file(file, entries < 0 ? 0 : HISTORY_ENTRIES);
+    }
+    if (file != NULL) (void)fclose(file);
 }
 
 /* libedit can only rewrite its file, so this writes the format: a line for each entry. */
 static void append_to_history_file(struct slice text) {
     FILE *file = open_history_file();
     if (file == NULL) return;
-    if (lseek(fileno(file), 0, SEEK_END) == 0) (void)fputs("_HiStOrY_V2_\n", file);
+    if (lseek(fileno(file), 0, SEEK_END) == 0) (void)fputs(history_header, file);
     for (size_t i = 0; i < text.len; i++) {
         uint8_t byte = text.data[i];
         (void)fprintf(file, byte <= ' ' || byte == '\\' ? "\\%03o" : "%c", byte);

@@ -98,21 +98,6 @@ static bool has_word(struct slice text, const char *word) {
     return false;
 }
 
-/* Whether the line ends with the file of a backslash command. If so, sets `file`. */
-static bool ends_with_file(struct slice line, char mark, struct slice *file) {
-    struct slice rest = line;
-    while (rest.len > 0 && strchr(" '", rest.data[rest.len - 1]) == NULL)
-        rest.len--;
-    struct slice name = slice_from(line, rest.len);
-    if (mark == '\'' && rest.len > 0) rest.len--;
-    struct slice previous = take_last_token(&rest);
-    bool is_file = slice_has_prefix(line, SLICE_LITERAL("\\copy"))
-                       ? is_listed(previous, "from to") && (mark == '\'' || mark == '-')
-                       : is_listed(previous, "\\i \\include \\e \\edit");
-    if (is_file) *file = name;
-    return is_file;
-}
-
 static bool matches(const char *candidate, struct slice word) {
     for (size_t i = 0; i < word.len; i++) {
         if (word.data[i] == '"') continue;
@@ -134,16 +119,6 @@ static void add_words(struct buf *found, const char *list, struct slice word) {
             buf_append_byte(found, (uint8_t)(is_upper ? toupper(list[i]) : list[i]));
         buf_append_byte(found, '\n');
     }
-}
-
-static void add_files(struct buf *found, struct slice word) {
-    char *pattern = mem_printf("%.*s*", (int)word.len, word.data);
-    glob_t files = {0};
-    (void)glob(pattern, GLOB_MARK | GLOB_TILDE, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++)
-        buf_printf(found, "%s\n", files.gl_pathv[i]);
-    globfree(&files);
-    mem_free(pattern);
 }
 
 /* The columns of the tables that `text` names, or of all visible tables if it names none. After a
@@ -228,9 +203,9 @@ static void append_choices(struct buf *out, const char *found, size_t count, siz
 }
 
 /* Extends the word as far as the candidates agree, or else lists them. `end` follows a whole
- * one. */
-static void offer(struct terminal_completion *result, struct buf *found, struct slice word,
-                  const char *end) {
+ * one. Returns the number of candidates. */
+static size_t offer(struct terminal_completion *result, struct buf *found, struct slice word,
+                    const char *end) {
     size_t count = 0, common = found->len, widest = 0;
     buf_append_byte(found, '\0');
     char *first = (char *)found->data, *rest = first;
@@ -251,7 +226,110 @@ static void offer(struct terminal_completion *result, struct buf *found, struct 
     } else {
         append_choices(&result->choices, first, count, widest);
     }
+    return count;
 }
+
+/* ---- file names ------------------------------------------------------------------------------ */
+
+/* Returns the line's last argument as it was typed, and sets `name` to its text without quotes.
+ * A backslash is an escape in single quotes, except in the arguments of \copy. */
+static struct slice find_last_argument(struct slice line, bool is_copy, struct buf *name) {
+    size_t start = 0;
+    uint8_t quote = 0;
+    for (size_t at = 0; at < line.len; at++) {
+        uint8_t c = line.data[at], next = scan_peek(slice_from(line, at + 1));
+        bool is_escape = c == quote ? next == quote : quote == '\'' && c == '\\' && !is_copy;
+        bool opens = quote == 0 && (c == '\'' || c == '"');
+        if (quote == 0 && (is_blank(c) || (opens && is_copy))) {
+            start = opens ? at : at + 1;
+            buf_clear(name);
+        }
+        if (quote != 0 && next != 0 && is_escape)
+            buf_append_byte(name, line.data[++at]);
+        else if (opens || c == quote)
+            quote ^= c;
+        else if (at >= start)
+            buf_append_byte(name, c);
+    }
+    return slice_from(line, start);
+}
+
+/* Leaves out the names that cannot be typed on one line. */
+static void add_files(struct buf *found, struct slice prefix) {
+    struct buf pattern = BUF_INIT;
+    glob_t files = {0};
+    for (size_t i = 0; i < prefix.len; i++) {
+        if (strchr("*?[\\", prefix.data[i]) != NULL) buf_append_byte(&pattern, '\\');
+        buf_append_byte(&pattern, prefix.data[i]);
+    }
+    buf_append(&pattern, "*", sizeof("*"));
+    (void)glob((const char *)pattern.data, GLOB_MARK | GLOB_TILDE, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *path = files.gl_pathv[i];
+        if (strpbrk(path, "\r\n") == NULL && mbstowcs(NULL, path, 0) != (size_t)-1)
+            buf_printf(found, "%s\n", path);
+    }
+    globfree(&files);
+    buf_deinit(&pattern);
+}
+
+static bool needs_quotes(struct slice name) {
+    for (size_t i = 0; i < name.len; i++) {
+        uint8_t c = name.data[i];
+        if (c < 0x80 && !isalnum(c) && strchr("_./+-", c) == NULL) return true;
+    }
+    return scan_peek(name) == '-';
+}
+
+/* Puts a quote before the name, but none after it. */
+static void open_quotes(struct buf *name, bool is_copy) {
+    struct buf quoted = BUF_INIT;
+    buf_append_byte(&quoted, '\'');
+    for (size_t i = 0; i < name->len; i++) {
+        uint8_t c = name->data[i];
+        if (c == '\'' || (c == '\\' && !is_copy)) buf_append_byte(&quoted, c);
+        buf_append_byte(&quoted, c);
+    }
+    buf_swap(name, &quoted);
+    buf_deinit(&quoted);
+}
+
+/* Replaces the argument `typed`. As in psql, a quote stays open until the name is whole. */
+static void offer_files(struct terminal_completion *result, struct slice typed, struct slice name,
+                        bool is_copy) {
+    struct buf found = BUF_INIT, *text = &result->text;
+    add_files(&found, name);
+    size_t count = offer(result, &found, name, "");
+    buf_deinit(&found);
+    if (text->len == 0) return;
+    bool is_whole = count == 1 && text->data[text->len - 1] != '/';
+    bool is_quoted = is_copy || scan_peek(typed) == '\'' || needs_quotes(buf_slice(text));
+    result->replaced = typed.len;
+    if (is_quoted) open_quotes(text, is_copy);
+    if (is_whole && is_quoted && scan_peek(result->after) != '\'') buf_append_byte(text, '\'');
+    if (is_whole && result->after.len == 0) buf_append_byte(text, ' ');
+}
+
+/* False if the line does not end with the file of a backslash command. */
+static bool complete_file(struct terminal_completion *result, struct slice line) {
+    struct buf name = BUF_INIT;
+    bool is_copy = slice_has_prefix(line, SLICE_LITERAL("\\copy"));
+    struct slice typed = find_last_argument(line, is_copy, &name);
+    struct slice before = slice_of(line.data, line.len - typed.len);
+    struct slice previous = take_last_token(&before);
+    bool is_file = is_listed(previous, is_copy ? "from to" : "\\i \\include \\e \\edit");
+    if (is_file && is_copy) { /* not the FROM of a query in parentheses */
+        struct cli_statement scanner = {0};
+        (void)cli_statement_add_line(&scanner, before);
+        is_file = cli_statement_prompt_mark(&scanner) == '-';
+        cli_statement_reset(&scanner);
+    }
+    if (is_file) offer_files(result, typed, buf_slice(&name), is_copy);
+    buf_deinit(&name);
+    return is_file;
+}
+
+/* ---- the key --------------------------------------------------------------------------------- */
 
 /* Completes the word that ends at `cursor` in `text`. `mark` says what is open there. */
 static void complete(struct prompt *prompt, struct terminal_completion *result, struct slice text,
@@ -268,9 +346,7 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
     while (rule->after != NULL && previous.len > 0 && !is_listed(previous, rule->after))
         rule++;
     bool has_names = true;
-    if (ends_with_file(line, mark, &word)) {
-        add_files(&found, word);
-    } else if (scan_peek(word) == '\\') {
+    if (scan_peek(word) == '\\') {
         add_words(&found, prompt_help, word);
     } else if (mark != '\'' && word.len <= line.len) {
         add_words(&found, rule->keywords, word);
@@ -280,9 +356,8 @@ static void complete(struct prompt *prompt, struct terminal_completion *result, 
             !is_listed(previous, "from join into"))
             add_words(&found, all_keywords, word);
     }
-    const char *end = mark == '\'' ? "' " : " ";
     if (has_names)
-        offer(result, &found, word, result->after.len > 0 ? "" : end);
+        (void)offer(result, &found, word, result->after.len > 0 ? "" : " ");
     else
         buf_append_string(&result->choices, "(the node has not listed the names in time)\n");
     buf_deinit(&found);
@@ -297,10 +372,12 @@ bool prompt_complete(void *arg, struct terminal_completion *result) {
     (void)cli_statement_add_line(&scanner, buf_slice(&prompt->typed->text));
     (void)cli_statement_add_line(&scanner, result->before);
     char mark = cli_statement_prompt_mark(&scanner);
-    bool is_text = strchr(line.data[0] == '\\' ? "$*=" : "'$*=", mark) != NULL;
+    bool is_command = line.data[0] == '\\';
+    bool is_text = strchr(is_command ? "$*=" : "'$*=", mark) != NULL;
+    bool is_file = (is_command || !is_text) && complete_file(result, line);
     size_t cursor = scanner.text.len;
     buf_append_slice(&scanner.text, result->after);
-    if (!is_text) complete(prompt, result, buf_slice(&scanner.text), cursor, mark);
+    if (!is_text && !is_file) complete(prompt, result, buf_slice(&scanner.text), cursor, mark);
     cli_statement_reset(&scanner);
-    return !is_text;
+    return !is_text || is_file;
 }

@@ -14,14 +14,31 @@
 
 /* ---- \e -------------------------------------------------------------------------------------- */
 
+static const char *choose_editor(void) {
+    static const char *const variables[] = {"PSQL_EDITOR", "EDITOR", "VISUAL"};
+    for (size_t i = 0; i < ARRAY_LEN(variables); i++) {
+        const char *editor = getenv(variables[i]);
+        if (editor != NULL && *editor != '\0') return editor;
+    }
+    return "vi";
+}
+
+/* The shell reads the editor's command, which may have quotes and arguments, but not the path. */
+static bool run_editor(const char *path) {
+    char *command = mem_printf("exec %s \"$CAIRN_EDITED\"", choose_editor());
+    (void)setenv("CAIRN_EDITED", path, 1);
+    /* NOLINTNEXTLINE(bugprone-command-processor): $EDITOR is a command for the shell */
+    bool succeeded = system(command) == 0;
+    mem_free(command);
+    return succeeded;
+}
+
 /* As in psql, nothing runs unless the editor saves the file and succeeds. */
 static enum outcome edit_file(struct prompt *prompt, struct cli_statement *statement,
                               const char *path) {
     struct stat before = {0}, after = {0};
     (void)stat(path, &before);
-    (void)setenv("CAIRN_EDITED", path, 1); /* so that the shell does not interpret the name */
-    /* NOLINTNEXTLINE(bugprone-command-processor): $EDITOR may have arguments */
-    if (system("exec ${PSQL_EDITOR:-${EDITOR:-${VISUAL:-vi}}} \"$CAIRN_EDITED\"") != 0) {
+    if (!run_editor(path)) {
         prompt_report(prompt, "the editor has failed, so nothing is run; $EDITOR chooses another");
         return FAILED;
     }

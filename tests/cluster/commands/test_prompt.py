@@ -19,14 +19,14 @@ def finish():
         _cluster.kill_all()
 
 
-def sql(*arguments, script=b"", stdout=subprocess.PIPE):
+def sql(*arguments, script=b"", stdout=subprocess.PIPE, **variables):
     """Returns the exit status, the output as bytes, and the messages."""
     global _cluster
     if _cluster is None:
         _cluster = Cluster(nodes=1)
         _cluster.start()
     done = subprocess.run([CAIRN, "sql", f"--port={_cluster.port}", "--nodes=1", *arguments], input=script,
-                          stdout=stdout, stderr=subprocess.PIPE, timeout=60 * SLOW)
+                          stdout=stdout, stderr=subprocess.PIPE, timeout=60 * SLOW, env=os.environ | variables)
     return done.returncode, done.stdout, done.stderr.decode()
 
 
@@ -175,14 +175,16 @@ def each_statement_of_a_line_is_a_query_of_its_own_but_a_command_is_one():
 
 
 @test
-def an_error_skips_the_rest_of_its_line_and_whatever_belongs_to_that():
+def a_script_stops_when_an_error_has_skipped_a_statement():
     new_table()
     sql("-c", "INSERT INTO t VALUES (1)")
     for rest in ("DELETE FROM t;", "EXPLAIN\nDELETE FROM t;", "COPY t FROM stdin;\nDELETE FROM t;\n\\.",
                  "BEGIN;\nDELETE FROM t;\nROLLBACK;", "BEGIN; DELETE FROM t; COMMIT;", "UPDATE t SET temp = 1;"):
         status, out, messages = sql(script=f"SELECT 1 / 0; {rest}\nCOPY t TO STDOUT;\n".encode())
-        equal((1, True, False), (status, out.endswith(b"1\t\\N\n"), b"DELETE" in out), rest)
-        within(messages, "line 1: the rest of the line is skipped")
+        equal((1, b""), (status, out), rest)
+        within(messages, "line 1: the rest of the line is skipped", "the rest of the script is not run")
+    for rest in "", ";", "-- DELETE FROM t;":
+        equal(b"1\t\\N\n", sql(script=f"SELECT 1 / 0; {rest}\nCOPY t TO STDOUT;\n".encode())[1], rest)
     equal(b"", sql(script=b"SELECT 1 / 0; DELETE FROM t")[1])
     for line in "SELECT 1 / 0; SET search_path = s;", "SELECT 1; SET serch_path = s;", "SELCT; CREATE TEMP TABLE t ();":
         within(sql(script=f"{line}\nDELETE FROM t;\n".encode())[2], "the rest of the script is not run")
@@ -210,6 +212,26 @@ def a_script_stops_at_ctrl_c_and_when_its_output_is_lost():
     equal(b"", rows_of_t())
     for status, flags in (1, [path + "x"]), (2, [path, "-f", path]), (2, [path, "-c", ""]), (0, [path]):
         equal(status, sql("-f", *flags)[0], flags)
+
+
+@test
+def pguser_and_pgdatabase_apply_unless_they_are_meant_for_another_server():
+    def session(*flags, **variables):
+        return sql(*flags, "-c", "COPY (SELECT current_user || '@' || current_database()) TO STDOUT", **variables)
+
+    sql("-c", "CREATE USER clerk", "-c", "CREATE DATABASE office")
+    both, port = {"PGUSER": "clerk", "PGDATABASE": "office"}, str(_cluster.port)
+    for address in {}, {"PGPORT": port}, {"PGHOST": "localhost,127.0.0.1", "PGPORT": port}, {"PGHOST": ""}:
+        equal(b"clerk@office\n", session(**both, **address)[1], address)
+    equal(b"cairn@office\n", session("--user=cairn", **both)[1])
+    equal(b"clerk@cairn\n", session("--database=cairn", **both)[1])
+    for address in {"PGPORT": str(_cluster.port + 1)}, {"PGHOST": _cluster.directory}, {"PGPORT": f"{port},x"}:
+        for name, value in both.items():
+            status, out, messages = session(**{name: value}, **address)
+            equal((2, b""), (status, out), address)
+            within(messages, name, "--host", "--database")
+        equal(b"cairn@cairn\n", session(**address)[1])
+        equal(b"cairn@cairn\n", session("--user=cairn", "--database=cairn", **both, **address)[1])
 
 
 @test
