@@ -360,14 +360,13 @@ static FILE *open_history_file(void) {
 /* Keeps only the file's last `count` entries, byte for byte. libedit would garble wide spaces. */
 static void trim_history_file(FILE *file, size_t count) {
     struct buf text = BUF_INIT;
-    rewind(file);
+    if (fseek(file, 0, SEEK_SET) != 0) return;
     for (int byte; count > 0 && (byte = getc(file)) != EOF;)
         buf_append_byte(&text, (uint8_t)byte);
     size_t start = text.len;
     for (size_t ends = 0; start > 0; start--)
         if (text.data[start - 1] == '\n' && ++ends > count) break;
-    if (!ferror(file) && ftruncate(fileno(file), 0) == 0) {
-        rewind(file);
+    if (!ferror(file) && fseek(file, 0, SEEK_SET) == 0 && ftruncate(fileno(file), 0) == 0) {
         (void)fputs(history_header, file);
         if (start < text.len) (void)fwrite(text.data + start, 1, text.len - start, file);
     }
