@@ -109,7 +109,8 @@ def a_row_limit_does_not_apply_to_copy():
 def an_endless_copy_line_is_refused_with_its_number():
     with connect() as sql:
         sql.run("CREATE TEMP TABLE t (name text)")
-        for form, start, filler, advice in ("csv", b'5" bolt', b"washer\n", "quote"), ("text", b"", b"washer ", "format"):
+        for form, start, filler, advice in [("csv", b'5" bolt', b"washer\n", "quote"),
+                                            ("text", b"", b"washer ", "format")]:
             data = message(b"d", b"nut\n" + start) + message(b"d", filler * 100_000) * 60 + message(b"c")
             error = fields_of(dict(replies(sql, query(f"COPY t FROM STDIN (FORMAT {form})") + data))["E"])
             equal("COPY t, line 2", error.get("W"))
