@@ -95,6 +95,8 @@ void loop_task_end(struct env *env, struct loop_task outer) {
     if (outer.name != NULL) loop_task_begin(env, outer.name, outer.id);
 }
 
+uint64_t loop_turn(const struct env *env) { return env->core->turns; }
+
 void loop_note_wait(struct env *env, uint64_t waited_ns) {
     if (env->core->monitor != NULL) histogram_record(env->core->monitor->wait, waited_ns);
 }

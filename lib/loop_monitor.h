@@ -37,6 +37,9 @@ struct loop_task loop_task_begin(struct env *env, const char *name, uint64_t id)
 /* Goes back to the task that loop_task_begin returned. */
 void loop_task_end(struct env *env, struct loop_task outer);
 
+/* Counts the turns of the loop (env.h), for work that has a budget in each. Needs no monitor. */
+uint64_t loop_turn(const struct env *env);
+
 /* For run_queue.c: records that work is about to run after waiting `waited_ns` in the queue. */
 void loop_note_wait(struct env *env, uint64_t waited_ns);
 /* For implementations of env: the loop is about to wait for input. */

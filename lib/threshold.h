@@ -21,9 +21,12 @@ enum threshold {
     THRESHOLD_LOG_CACHE_BYTES,      /* payloads of the log are evicted, even unapplied ones */
     THRESHOLD_INGEST_RUN,           /* a sorted run is handed to the engine for ingestion */
     THRESHOLD_ROW_LOCKS,            /* a range's lock table is full */
+    THRESHOLD_RETIRED_LOCKS,        /* released locks are freed later */
     THRESHOLD_FOLDED_LATCHES,       /* a commit takes one latch for a list of keys */
     THRESHOLD_SMALL_RANGE_KEYS,     /* the collector goes by its estimate of the garbage */
     THRESHOLD_COMMIT_PIECE_BYTES,   /* a commit is cut into pieces */
+    THRESHOLD_COMMIT_PIECE_READS,   /* the reads of a commit or a refresh are cut into pieces */
+    THRESHOLD_LOOKUPS_PER_TURN,     /* a validation leaves its lookups to a lane */
     THRESHOLD_LARGE_COMMIT_BYTES,   /* a leader admits a commit against its budget */
     THRESHOLD_ESCALATION_FEW_ROWS,  /* a repeated statement asks for a table lock */
     THRESHOLD_ESCALATION_MANY_ROWS, /* a running statement asks for a table lock */

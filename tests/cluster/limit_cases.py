@@ -196,7 +196,6 @@ def sessions_500(sql):
 
 # ---- transactions.md, Lock limits --------------------------------------------------------------------
 
-@known_to_take(200)
 @case
 def row_locks_100000(sql):
     fill(sql, 120_000)

@@ -5,6 +5,7 @@
  * (store_propose.c). */
 #include <assert.h>
 
+#include "lock_retire.h"
 #include "store_internal.h"
 
 enum { MAX_REQUEST_BYTES = 256 * 1024 * 1024 /* payloads of all that are under way */ };
@@ -15,11 +16,10 @@ enum { MAX_REQUEST_BYTES = 256 * 1024 * 1024 /* payloads of all that are under w
 void operation_carry_out_effects(struct operation *operation) {
     struct store *store = operation->store;
     for (struct txn_effect *effect = operation->effects; effect != NULL; effect = effect->next) {
-        uint64_t now_ns = env_now_ns(store->env);
         if (effect->release)
-            lock_table_release(store->locks, effect->txn, now_ns);
+            lock_table_retire(store->locks, effect->txn, store->env);
         else
-            lock_table_touch(store->locks, effect->txn, now_ns);
+            lock_table_touch(store->locks, effect->txn, env_now_ns(store->env));
     }
     operation->effects = NULL;
 }

@@ -8,7 +8,6 @@
 #include "read_set.h"
 #include "span.h"
 #include "txn.h"
-#include "txn_split.h"
 
 enum txn_validation { TXN_VALIDATE_NOTHING, TXN_VALIDATE_EXISTENCE, TXN_VALIDATE_VERSION };
 
@@ -62,9 +61,5 @@ void txn_last_lock_note(struct txn *txn, unsigned flags, struct slice key,
                         const Cairn__KvValue *value);
 bool txn_last_lock_read(struct txn *txn, unsigned flags, struct slice key, struct arena *arena,
                         struct txn_value *out);
-/* For a commit: adds each entry of the log and of the read set, in key order, to the part of
- * `parts` for its range, and creates the parts that are missing. */
-void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
-                   struct txn_parts *parts);
 
 #endif

@@ -1,12 +1,13 @@
 /* txn_predicate.c - collects a transaction's predicates, and adds them to its commit. */
 #include "txn_predicate.h"
 
-#include <stdlib.h>
 #include <utlist.h>
 
 #include "mem.h"
+#include "pace_sort.h"
 #include "rpc.h"
 #include "txn_internal.h"
+#include "txn_read_pieces.h"
 
 struct exclusion {
     uint64_t fingerprint;
@@ -78,7 +79,8 @@ static void split_exclusions(const struct txn_exclusions *set, struct txn_parts 
     message.program = rpc_bytes(set->predicate.program);
     message.fingerprints = ARENA_ARRAY(parts->arena, uint64_t, set->count);
     message.since = ARENA_ARRAY(parts->arena, uint64_t, set->count);
-    qsort(sorted, set->count, sizeof(*sorted), compare_exclusions);
+    struct pace pace = txn_pace();
+    pace_sort(&pace, sorted, set->count, sizeof(*sorted), compare_exclusions);
     for (size_t i = 0; i < set->count; i++) {
         if (i > 0 && sorted[i].fingerprint == sorted[i - 1].fingerprint) continue;
         message.fingerprints[message.n_fingerprints++] = sorted[i].fingerprint;

@@ -20,7 +20,7 @@ struct txn_round;
 struct txn_round_part {
     struct slice key; /* in the round's arena */
     struct buf payload;
-    uint64_t size_bytes; /* of the writes that its leader has to handle */
+    uint64_t size_bytes; /* of its writes, and what its reads count for */
     enum status status;  /* OK: the answer counts */
     struct error error;
     Cairn__TxnOutcome outcome;

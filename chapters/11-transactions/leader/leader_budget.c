@@ -1,10 +1,12 @@
-/* leader_budget.c - admission of the PREPAREs and DECIDEs of large transactions. */
+/* leader_budget.c - what a node's leaders spend on large transactions: memory, and the loop's
+ * time. */
 #include "leader_budget.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "leader_internal.h"
+#include "loop_monitor.h"
 #include "threshold.h"
 #include "txn.h"
 #include "txn_round.h"
@@ -12,6 +14,7 @@
 /* Bulk loads exceed the default limit a little, and small parts are rounded up. */
 enum { LARGE_BYTES = TXN_MAX_BUFFERED_BYTES + TXN_MAX_BUFFERED_BYTES / 4 };
 enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
+enum { LOOKUPS_PER_TURN = 2048 };              /* about 5 ms */
 #define PREPARE_INTERVAL_MAX_NS (5 * NS_PER_S) /* between two parts of one transaction */
 
 /* Gateways recognize the refusal by this text, so it must not change. */
@@ -76,4 +79,25 @@ void leader_note_restored(const struct leader_commands *commands, uint64_t start
     uint64_t after_ns = now_ns + (now_ns - start_ns) / 4;
     if (commands->budget && after_ns > commands->budget->restore_after_ns)
         commands->budget->restore_after_ns = after_ns;
+}
+
+bool leader_may_look_up(struct evaluation *evaluation, size_t count) {
+    if (!evaluation->reader.no_wait) return true;
+    const struct leader_commands *commands = evaluation->command->context;
+    const struct env *env = commands->mvcc->fences.env;
+    struct leader_budget *budget = commands->budget;
+    if (budget && budget->turn != loop_turn(env)) {
+        budget->turn = loop_turn(env);
+        budget->lookups = 0;
+    }
+    uint64_t total = count + (budget ? budget->lookups : 0);
+    if (total <= threshold_value(env, THRESHOLD_LOOKUPS_PER_TURN, LOOKUPS_PER_TURN)) return true;
+    threshold_note(env, THRESHOLD_LOOKUPS_PER_TURN);
+    evaluation->is_long = true;
+    return false;
+}
+
+void leader_note_lookups(const struct evaluation *evaluation, size_t count) {
+    const struct leader_commands *commands = evaluation->command->context;
+    if (evaluation->reader.no_wait && commands->budget) commands->budget->lookups += count;
 }

@@ -18,6 +18,7 @@ struct leader_budget {
      * assumed. */
     uint64_t oldest_rank, oldest_until_ns;
     uint64_t restore_after_ns; /* see leader_may_restore */
+    uint64_t turn, lookups;    /* see leader_may_look_up */
 };
 
 /* Call it from a PREPARE's `evaluate`, before the vote. TOO_LARGE: the transaction is large, and
@@ -39,5 +40,12 @@ enum status leader_admit_decide(struct evaluation *evaluation, const Cairn__TxnD
  * leader_note_restored starts the pause, after a restore that began at `start_ns`. */
 bool leader_may_restore(const struct leader_commands *commands, size_t size_bytes);
 void leader_note_restored(const struct leader_commands *commands, uint64_t start_ns);
+
+/* Limits the engine lookups that the validations of all ranges make in one turn of the loop. If
+ * leader_may_look_up returns false, the command must return WOULD_BLOCK, and is repeated on the
+ * scan lane. Otherwise it reports what it has done to leader_note_lookups. A lane may call both,
+ * and has no limit. */
+bool leader_may_look_up(struct evaluation *evaluation, size_t count);
+void leader_note_lookups(const struct evaluation *evaluation, size_t count);
 
 #endif

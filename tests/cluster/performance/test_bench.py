@@ -7,6 +7,7 @@ from pathlib import Path
 from cairntest.check import equal, slow, soak, test, within
 from cairntest.ports import free_ports
 from cairntest.processes import BUILD, ROOT, Cluster, run_program, temporary_directory
+from helpers import commit_loads
 
 ONE_SECOND = "--seconds=1", "--write-seconds=1", "--warm-seconds=1"
 
@@ -235,6 +236,11 @@ def the_backup_feed_and_catalog_benchmarks_run():
     within(script("backup.py", "--mb=1", *alone), "contents verified")
     within(script("feed.py", "--rate=100", "--seconds=1", "--rows=100"), "all delivered")
     within(script("catalog.py", "20"), "20 tables:")
+
+
+@slow
+def the_benchmark_of_large_commits_runs():
+    commit_loads.measure(nodes=1, rows=13_000, ranges=2)  # just enough to be sent in pieces
 
 
 @soak("CLUSTER_BENCH")

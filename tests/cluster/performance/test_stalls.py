@@ -12,6 +12,7 @@ from cairntest import pgwire
 from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.etcd_tools import Http
 from cairntest.processes import SLOW, Cluster, until
+from helpers import commit_loads
 from helpers.nodes import check_iterations, loop_cpu_ms, metric
 
 SAMPLE = ("a_join_of_64_tables", "an_in_list_of_50000_values", "regular_expressions_on_long_texts")
@@ -160,6 +161,21 @@ def a_suspended_planner_survives_new_statistics_and_the_loss_of_its_table():
                 fails("42P01", answer.result)
             else:  # it ran before the DROP
                 assert answer.result().value in ("100", "1")
+
+
+@soak("CLUSTER_LIMITS")
+def commits_with_130000_reads_in_one_range():
+    commit_loads.measure(nodes=1, rows=130_000, ranges=1)
+
+
+@soak("CLUSTER_LIMITS")
+def commits_with_130000_reads_on_three_nodes():
+    commit_loads.measure(nodes=3, rows=130_000, ranges=4)
+
+
+@soak("CLUSTER_STRICT")
+def commits_with_1300000_reads_in_13_ranges():
+    commit_loads.measure(nodes=1, rows=1_300_000, ranges=13)
 
 
 @soak("CLUSTER_LIMITS")

@@ -153,6 +153,16 @@ static void faulty_history(uint64_t seed) {
 
 TEST("1", 0, locks_hold_under_faults) { run_campaign(3, faulty_history); }
 
+TEST("1", 0, locks_hold_under_faults_if_commits_are_cut_and_holders_are_retired) {
+    thresholds.values[THRESHOLD_COMMIT_PIECE_READS] = thresholds.values[THRESHOLD_RETIRED_LOCKS] =
+        1;
+    run_campaign(1, faulty_history);
+    thresholds.values[THRESHOLD_COMMIT_PIECE_READS] = thresholds.values[THRESHOLD_RETIRED_LOCKS] =
+        0;
+    assert_true(thresholds.reached[THRESHOLD_COMMIT_PIECE_READS] > 0);
+    assert_true(thresholds.reached[THRESHOLD_RETIRED_LOCKS] > 0);
+}
+
 /* ---- planned work ---------------------------------------------------------------------------- */
 
 /* As `cairn range transfer --force`, for some of one node's groups. */

@@ -16,9 +16,12 @@ static const struct {
     SMALL(LOG_CACHE_BYTES, 1, 2000),
     SMALL(INGEST_RUN, 2, 6),
     SMALL(ROW_LOCKS, 5, 25),
+    SMALL(RETIRED_LOCKS, 1, 6),
     SMALL(FOLDED_LATCHES, 1, 4),
     SMALL(SMALL_RANGE_KEYS, 1, 8),
     SMALL(COMMIT_PIECE_BYTES, 500, 3000),
+    SMALL(COMMIT_PIECE_READS, 2, 8),
+    SMALL(LOOKUPS_PER_TURN, 1, 4),
     SMALL(LARGE_COMMIT_BYTES, 1, 2000),
     SMALL(ESCALATION_FEW_ROWS, 3, 10),
     SMALL(ESCALATION_MANY_ROWS, 10, 20),
@@ -51,6 +54,10 @@ void small_thresholds_pick(struct thresholds *thresholds, struct sim_cluster *cl
         uint64_t value = draw_value(&prng, which);
         thresholds->values[which] = prng_below(&prng, 3) > 0 ? value : 0;
     }
+    /* A commit of tiny pieces earns no grace period (txn_round.h), so it must not need many. */
+    thresholds->values[THRESHOLD_COMMIT_PIECE_READS] = 0;
+    if (thresholds->values[THRESHOLD_COMMIT_PIECE_BYTES] == 0)
+        small_thresholds_force(thresholds, cluster->seed, THRESHOLD_COMMIT_PIECE_READS);
     for (uint64_t node = 1; node <= cluster->node_count; node++)
         cluster->options[node].thresholds = thresholds;
 }
