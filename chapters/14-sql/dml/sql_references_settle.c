@@ -424,6 +424,7 @@ enum status references_settle_item(struct sql_context *context, const struct ref
         if (question.dropped) return STATUS_OK;
         TRY(status);
         first = question.first + question.count;
+        sql_statement_go_on(context); /* millions of keys may take longer than one deadline */
     } while (first < item->rows.row_count);
     return STATUS_OK;
 }
