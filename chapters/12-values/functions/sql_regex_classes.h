@@ -21,6 +21,7 @@ static const struct {
     {"\\s", SPACES, 0},
     {"\\S", "\\S\\x85\\xa0\\x{180e}\\x{2007}\\x{202f}", 0},
     {"[:digit:]", "0-9", 0},
+    {"[:xdigit:]", "A-Fa-f0-9", 0}, /* PCRE2 10.43 added their fullwidth forms */
     {"[:space:]", SPACES, 0},
     {"[:punct:]", "\\p{P}\\p{S}", 0},
     {"[:upper:]", "[:alpha:]", PCRE2_CASELESS},
