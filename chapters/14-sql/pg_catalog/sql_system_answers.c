@@ -13,6 +13,7 @@
 #include "sql_shards.h"
 #include "sql_system_calls.h"
 #include "sql_system_globals.h"
+#include "txn_rows.h"
 
 /* ---- indexes --------------------------------------------------------------------------------- */
 
@@ -377,7 +378,24 @@ static uint64_t engine_bytes(struct engine *engine, struct slice start, struct s
     return bytes;
 }
 
-static enum status add_index_bytes(const struct sql_context *context, const struct sql_table *table,
+/* An engine's estimate omits what it has not flushed, and may be 0 for a table with rows. So a
+ * small one is raised to the size of the keys and values, of which at most SCANNED_BYTES_MAX are
+ * read. */
+static enum status raise_by_scan(struct txn *txn, struct slice start, struct slice end,
+                                 uint64_t *bytes, struct error *error) {
+    constexpr uint64_t SCANNED_BYTES_MAX = UINT64_C(1) << 20;
+    if (*bytes >= SCANNED_BYTES_MAX) return STATUS_OK;
+    uint64_t scanned = 0;
+    struct txn_scan scan = {
+        .start = start, .end = end, .flags = TXN_LOOSE, .page_rows = SQL_BATCH_ROWS};
+    struct txn_rows rows = txn_rows_open(txn, scan);
+    while (scanned < SCANNED_BYTES_MAX && txn_rows_next(&rows, error))
+        scanned += rows.row->key.len + rows.row->value.len;
+    if (scanned > *bytes) *bytes = scanned;
+    return txn_rows_close(&rows);
+}
+
+static enum status add_index_bytes(struct sql_context *context, const struct sql_table *table,
                                    uint32_t id, int64_t *sum, struct sql_error *error) {
     const struct sql_server_options *options = &context->server->options;
     struct buf start = BUF_INIT, end = BUF_INIT;
@@ -390,6 +408,9 @@ static enum status add_index_bytes(const struct sql_context *context, const stru
                                &bytes, &lower);
     else
         bytes = engine_bytes(options->engine, buf_slice(&start), buf_slice(&end));
+    if (status == STATUS_OK && sql_has_rows(&table->object))
+        status = raise_by_scan(sql_transaction(context), buf_slice(&start), buf_slice(&end), &bytes,
+                               &lower);
     *sum += (int64_t)bytes;
     buf_deinit(&start);
     buf_deinit(&end);
