@@ -10,6 +10,7 @@
 #include "expect.h"
 #include "pace_sort.h"
 #include "sql_array.h"
+#include "sql_guards.h"
 #include "sql_index_method.h"
 #include "sql_statistics.h"
 
@@ -223,6 +224,11 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
                               struct sql_eval_context *context, struct sql_span **out,
                               size_t *count, struct sql_error *error) {
     const struct sql_scan_bounds *bounds = &scan->bounds;
+    bool passes = true;
+    *out = NULL;
+    *count = 0;
+    if (!scan->lookup) TRY(sql_scan_test_guards(scan, context, &passes, error));
+    if (!passes) return STATUS_OK;
     if (bounds->search_count > 0) return compute_search(arena, bounds, context, out, count, error);
     struct value_list *lists = ARENA_ARRAY(arena, struct value_list, bounds->equal_count + 1);
     struct sql_span unbounded = {0};
@@ -245,7 +251,6 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
         TRY(compute_ranges(arena, scan, context, &last, error));
     TRY(check_span_count(scan, total * last.count, error));
     *count = total * last.count;
-    *out = NULL;
     if (*count > 0) expand(arena, lists, list_count, &last, *count, out);
     return sql_pace_check(arena_pace(arena), error);
 }

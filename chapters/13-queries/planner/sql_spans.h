@@ -28,7 +28,8 @@ bool sql_spans_may_widen(const struct sql_index *index, const struct sql_scan_bo
 
 /* In the order of the index, disjoint; count 0: nothing can match. Values of text live
  * as long as context->arena or the plan. Fails as evaluation does. The search of an inverted index
- * has one span, whose prefix holds its operands. */
+ * has one span, whose prefix holds its operands. It first tests the guards (sql_guards.h), unless
+ * the scan is a lookup, whose caller does that once for many rows. */
 enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *scan,
                               struct sql_eval_context *context, struct sql_span **out,
                               size_t *count, struct sql_error *error) MUST_CHECK;

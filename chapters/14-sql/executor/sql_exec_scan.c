@@ -3,6 +3,7 @@
  * A batch holds the rows of one page, so that text can be borrowed from it. */
 #include "sql_entry.h"
 #include "sql_exec_internal.h"
+#include "sql_guards.h"
 #include "sql_planner.h"
 
 struct scan_state {
@@ -175,7 +176,9 @@ static enum status set_spans(struct sql_node *scan, struct sql_batch *const *bat
     uint32_t rows = 0;
     state->spans = NULL;
     state->span_count = 0;
-    for (uint32_t b = 0; b < count; b++)
+    bool passes = false;
+    TRY(sql_scan_test_guards(&scan->plan->scan, &scan->context, &passes, error));
+    for (uint32_t b = 0; b < count && passes; b++)
         for (uint32_t i = 0; i < sql_batch_rows(batches[b]); i++, rows++)
             TRY(add_spans(scan, batches[b]->columns, sql_selected(batches[b]->selection, i),
                           error));
