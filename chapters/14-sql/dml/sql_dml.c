@@ -181,6 +181,22 @@ static bool load_row(struct dml *dml, const struct sql_batch *batch, const uint3
     return !dml->meets_written || dml_mark_written(dml, sql_row_writer_key(&dml->writer, row));
 }
 
+/* A row that has passed the filter stays locked, even if a BEFORE trigger skips it. `kept` is the
+ * subset of the batch's rows that the triggers have let through. */
+static void note_skipped(struct dml *dml, const struct sql_batch *batch,
+                         struct sql_selection kept) {
+    if (kept.count == sql_batch_rows(batch)) return;
+    for (uint32_t i = 0, next = 0; i < sql_batch_rows(batch); i++) {
+        uint32_t at = sql_selected(batch->selection, i);
+        if (next < kept.count && sql_selected(kept, next) == at) {
+            next++;
+            continue;
+        }
+        take_row(dml, batch, dml->plan->row, at, dml->old);
+        read_set_add_key(dml->skipped, sql_row_writer_key(&dml->writer, dml->old));
+    }
+}
+
 static enum status check_unchanged(struct dml *dml, const struct sql_datum *row, const char *verb,
                                    struct sql_error *error) {
     if (dml->context->writes_begun == dml->writes_begun) return STATUS_OK;
@@ -248,6 +264,7 @@ static enum status update_batch(struct dml *dml, struct sql_eval_context *contex
     const uint32_t *places = dml->plan->row;
     TRY(dml_assign(dml, context, batch, places, error));
     const struct sql_selection changed = dml->changed.rows.selection;
+    note_skipped(dml, batch, changed);
     for (uint32_t i = 0; i < changed.count; i++)
         TRY(dml_replace(dml, batch, places, sql_selected(changed, i), error));
     return STATUS_OK;
@@ -283,6 +300,7 @@ static enum status delete_batch(struct dml *dml, struct sql_eval_context *contex
     if (dml->triggers)
         TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_DELETE, batch, dml->plan->row, &rows,
                                   error));
+    note_skipped(dml, batch, rows.selection);
     for (uint32_t i = 0; i < sql_batch_rows(&rows); i++) {
         uint32_t at = sql_selected(rows.selection, i);
         if (!load_row(dml, batch, dml->plan->row, at, dml->row)) continue;
@@ -364,7 +382,8 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
     struct dml dml = {.context = context,
                       .request = statement->request,
                       .plan = &plan->write,
-                      .run = statement->run};
+                      .run = statement->run,
+                      .skipped = &statement->skipped};
     if (plan->write.table->trigger_count > 0) {
         dml.trigger_write = (struct sql_trigger_write){.context = context,
                                                        .request = dml.request,

@@ -2,6 +2,7 @@
 #ifndef CAIRN_SQL_DML_INTERNAL_H
 #define CAIRN_SQL_DML_INTERNAL_H
 
+#include "read_set.h"
 #include "sql_dml.h"
 #include "sql_load.h"
 #include "sql_returning.h"
@@ -23,6 +24,7 @@ struct dml_statement {
     struct sql_run *run;
     uint64_t writes_begun; /* the context's, with this one */
     bool several;
+    struct read_set skipped; /* rows that matched, and that a BEFORE trigger has left unwritten */
     struct arena arena;      /* if there are several: */
     struct dml_keys written; /* each row is written once */
 };
@@ -32,9 +34,10 @@ struct dml {
     const struct sql_execution_request *request;
     const struct sql_plan_write *plan;
     struct sql_run *run;
-    bool meets_written;   /* the input may have rows that this statement has written */
-    struct arena arena;   /* of the execution */
-    struct arena scratch; /* of one batch: results of expressions */
+    struct read_set *skipped; /* the statement's */
+    bool meets_written;       /* the input may have rows that this statement has written */
+    struct arena arena;       /* of the execution */
+    struct arena scratch;     /* of one batch: results of expressions */
     struct sql_row_writer writer;
     struct sql_load load;
     struct sql_row_rules inserted, changed; /* have the new rows of the batch */

@@ -101,11 +101,12 @@ static enum status run_writes(struct dml_statement *statement, bool are_read,
 }
 
 /* A commit that follows at once releases them anyway. */
-static enum status unlock_unwritten(const struct dml_statement *statement,
-                                    struct txn_lock_mark mark, struct sql_error *error) {
+static enum status unlock_unwritten(struct dml_statement *statement, struct txn_lock_mark mark,
+                                    struct sql_error *error) {
     struct sql_context *context = statement->context;
     struct error lower = {.status = STATUS_OK};
     if (statement->request->last && context->state == TRANSACTION_IDLE) return STATUS_OK;
+    txn_confirm_tentative(context->txn, mark, &statement->skipped);
     enum status status = txn_release_tentative(context->txn, mark, &lower);
     return status == STATUS_OK ? status : sql_error_from(error, &lower);
 }
@@ -118,6 +119,7 @@ enum status sql_dml_execute(struct sql_context *context,
                                       .writes_begun = ++context->writes_begun,
                                       .several = request->prepared->bound->write_count > 0};
     arena_init_from(&statement.arena, request->memory);
+    read_set_init(&statement.skipped);
     if (statement.several) dml_keys_init(&statement.written, &statement.arena);
     struct txn_lock_mark mark = txn_lock_mark(sql_transaction(context));
     struct sql_running running = {context->running, request->prepared->bound,
@@ -136,6 +138,7 @@ enum status sql_dml_execute(struct sql_context *context,
     if (status == STATUS_OK) status = sql_moves_verdict(context, error);
     if (status == STATUS_OK) status = unlock_unwritten(&statement, mark, error);
     sql_run_free(statement.run);
+    read_set_deinit(&statement.skipped);
     arena_deinit(&statement.arena);
     status = sql_references_settle(context, status, error);
     context->frame.trigger_log = NULL;
