@@ -49,7 +49,6 @@ static void visit_lock(struct visit v, const struct sql_plan *plan) {
     for (uint32_t i = 0; i < plan->lock.rejoin_count; i++)
         one(v, plan->lock.rejoins[i].on, plan->left);
     one(v, plan->lock.filter, plan->left);
-    list(v, (struct sql_expr *[]){plan->lock.limit, plan->lock.offset}, 2, NULL);
 }
 
 static void visit_write(struct visit v, const struct sql_plan *plan) {

@@ -42,10 +42,6 @@ static struct sql_plan *lock_node(struct planner *planner, const struct planned 
                                         .wait = bound->wait,
                                         .one_by_one = must_lock_one_by_one(planner->select, bound),
                                         .filter = filter};
-    if (!bound_limit_has_effects(planner->select)) {
-        plan->lock.limit = planner->select->limit;
-        plan->lock.offset = planner->select->offset;
-    }
     find_columns(planner, input, bound->relation, &plan->lock);
     plan->columns = below->columns;
     plan->column_count = below->column_count;

@@ -95,6 +95,8 @@ enum status sql_exec_make_node(struct sql_exec *exec, const struct sql_plan *pla
     exec->nodes = node;
     TRY(sql_exec_make_node(exec, plan->left, &node->left, error));
     TRY(sql_exec_make_node(exec, plan->right, &node->right, error));
+    if (node->left) node->left->consumer = node;
+    if (node->right) node->right->consumer = node;
     *out = node;
     return ops->init(node, error);
 }
@@ -167,6 +169,8 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
     note_memory(node, node->memory.used_bytes);
     return STATUS_OK;
 }
+
+void sql_exec_set_demand(struct sql_exec *exec, uint64_t rows) { exec->root->root_demand = rows; }
 
 enum status sql_exec_next(struct sql_exec *exec, struct sql_batch **out, struct sql_error *error) {
     TRY(sql_exec_next_of(exec->root, out, error));

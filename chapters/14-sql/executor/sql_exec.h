@@ -47,8 +47,8 @@ struct sql_row_source {
     enum status (*scan_open)(void *context, const struct sql_plan_scan *scan,
                              const struct sql_span *spans, size_t span_count, uint64_t rows_wanted,
                              void **cursor, struct sql_error *error);
-    /* At most max_rows (1 .. SQL_BATCH_ROWS) rows; fewer do not mean the end, none does. The page
-     * is valid until the next call or close. */
+    /* At most max_rows (1 .. SQL_BATCH_ROWS) rows; fewer do not mean the end, none does. A scan
+     * with a locking clause locks no others. The page is valid until the next call or close. */
     enum status (*scan_next)(void *cursor, uint32_t max_rows, struct sql_row_page *page,
                              struct sql_error *error);
     void (*scan_close)(void *cursor);
@@ -100,6 +100,9 @@ enum status sql_exec_open(const struct sql_exec_options *options, struct sql_exe
  * only rescan and close may be called. */
 enum status sql_exec_next(struct sql_exec *exec, struct sql_batch **out,
                           struct sql_error *error) MUST_CHECK;
+/* Says that the caller may stop after this many further rows; 0: it reads them all. A batch may
+ * still be larger, but no further rows are locked. It holds until the next call. */
+void sql_exec_set_demand(struct sql_exec *exec, uint64_t rows);
 /* Another plan takes the place of the one that runs; it reads the same shared queries. */
 enum status sql_exec_turn_to(struct sql_exec *exec, const struct sql_plan *plan,
                              struct sql_error *error) MUST_CHECK;

@@ -42,6 +42,8 @@ struct sql_node {
     bool started;                    /* the measure has counted this loop */
     struct sql_row_stepper *stepper; /* NULL unless the execution is row by row */
     double *row_budget;              /* sql_exec_pause fails once it is spent; NULL: none */
+    const struct sql_node *consumer; /* that pulls its rows; NULL: it is the root of a query */
+    uint64_t root_demand;            /* of a root: rows after which its caller may stop; 0: none */
 };
 
 struct sql_exec {
@@ -105,6 +107,13 @@ struct sql_broadcast_room {
 enum status sql_exec_broadcast_collect(struct sql_node *node, struct sql_broadcast_room *room,
                                        const struct sql_plan_broadcast **out,
                                        struct sql_error *error) MUST_CHECK;
+
+/* sql_exec_demand.c: how many more rows of the node will be consumed before anybody can stop; at
+ * least 1. */
+constexpr uint64_t SQL_ALL_ROWS = UINT64_MAX;
+uint64_t sql_exec_demand(const struct sql_node *node);
+/* sql_exec_row.c: the same for the input of a running LIMIT, of which `demand` rows are wanted. */
+uint64_t sql_exec_limit_demand(const struct sql_node *limit, uint64_t demand);
 
 /* sql_exec_subquery.c */
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,

@@ -15,8 +15,6 @@ struct lock_state {
     struct sql_expr_state **on; /* of each rejoin */
     struct sql_batch *input;    /* NULL: used up */
     uint32_t input_at;          /* rows of its selection that were dealt with */
-    uint64_t left;              /* rows that are likely to be asked for yet */
-    bool counted;
 };
 
 static enum status lock_init(struct sql_node *node, struct sql_error *error) {
@@ -165,7 +163,7 @@ static enum status lock_some(struct sql_node *node, struct sql_error *error) {
     const struct sql_row_source *source = node->exec->source;
     uint32_t count =
         node->plan->lock.one_by_one ? 1 : state->input->selection.count - state->input_at;
-    uint64_t wanted = state->left == 0 ? 1 : state->left;
+    uint64_t wanted = sql_exec_demand(node);
     struct slice *keys = ARENA_ARRAY(&node->scratch, struct slice, count);
     struct sql_locked_row *rows = ARENA_ARRAY(&node->scratch, struct sql_locked_row, count);
     uint32_t tried;
@@ -183,11 +181,7 @@ static enum status lock_some(struct sql_node *node, struct sql_error *error) {
 static enum status lock_next(struct sql_node *node, struct sql_batch **out,
                              struct sql_error *error) {
     struct lock_state *state = node->state;
-    const struct sql_plan_lock *lock = &node->plan->lock;
     *out = NULL;
-    if (!state->counted)
-        TRY(sql_exec_rows_wanted(node, lock->limit, lock->offset, &state->left, error));
-    state->counted = true;
     do {
         arena_reset(&node->scratch);
         if (state->input == NULL) {
@@ -198,8 +192,6 @@ static enum status lock_next(struct sql_node *node, struct sql_batch **out,
         TRY(lock_some(node, error));
         TRY(sql_exec_check_memory(node, error));
     } while (node->batch.selection.count == 0);
-    uint32_t given = node->batch.selection.count;
-    state->left = state->left > given ? state->left - given : 0;
     *out = &node->batch;
     return STATUS_OK;
 }
@@ -207,7 +199,6 @@ static enum status lock_next(struct sql_node *node, struct sql_batch **out,
 static void lock_rescan(struct sql_node *node) {
     struct lock_state *state = node->state;
     state->input = NULL;
-    state->counted = false;
 }
 
 const struct sql_node_ops sql_exec_lock = {lock_init, lock_next, lock_rescan, NULL};

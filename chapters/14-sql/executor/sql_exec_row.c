@@ -280,6 +280,13 @@ static enum status limit_next(struct sql_node *node, struct sql_batch **out,
     return limit_take(node, state, out, error);
 }
 
+uint64_t sql_exec_limit_demand(const struct sql_node *limit, uint64_t demand) {
+    const struct limit_state *state = limit->state;
+    uint64_t rows = state->left < demand ? state->left : demand;
+    if (rows == 0) return 1; /* only the next row can tell whether there is another tie */
+    return rows > SQL_ALL_ROWS - state->skip ? SQL_ALL_ROWS : rows + state->skip;
+}
+
 static void limit_rescan(struct sql_node *node) {
     ((struct limit_state *)node->state)->known = false;
 }

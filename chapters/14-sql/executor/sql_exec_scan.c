@@ -101,11 +101,19 @@ static enum status decode_page(struct sql_node *node, const struct sql_row_page 
     return STATUS_OK;
 }
 
+/* A query that locks as it reads must not read a row that it may never return. */
+static uint32_t page_rows_of(const struct sql_node *node) {
+    const struct sql_plan_scan *scan = &node->plan->scan;
+    uint32_t rows = scan->filter ? sql_exec_batch_rows(node) : SQL_BATCH_ROWS;
+    uint64_t demand = scan->clause ? sql_exec_demand(node) : SQL_ALL_ROWS;
+    return demand < rows ? (uint32_t)demand : rows;
+}
+
 static enum status scan_next(struct sql_node *node, struct sql_batch **out,
                              struct sql_error *error) {
     struct scan_state *state = node->state;
     const struct sql_row_source *source = state->source;
-    uint32_t page_rows = state->filter ? sql_exec_batch_rows(node) : SQL_BATCH_ROWS;
+    uint32_t page_rows = page_rows_of(node);
     *out = NULL;
     if (state->cursor == NULL && !state->done) TRY(open_cursor(node, error));
     while (!state->done) {

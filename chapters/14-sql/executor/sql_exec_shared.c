@@ -128,6 +128,8 @@ static enum status add_rows(struct sql_node *node, struct sql_error *error) {
         *error = *shared->failure;
         return STATUS_INVALID;
     }
+    /* A recursive query needs all rows of one step for the next. */
+    if (!shared->step) shared->source->consumer = node;
     enum status status = sql_exec_next_of(shared->source, &input, error);
     if (status != STATUS_OK) {
         shared->failure = arena_dup(&shared->memory, error, sizeof(*error));

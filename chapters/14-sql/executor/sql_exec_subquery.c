@@ -48,6 +48,7 @@ static enum status start(struct sql_exec *exec, const struct sql_expr *expr,
     arena_init_from(&answers->memory, exec->memory);
     forget(answers);
     TRY(sql_exec_make_node(exec, expr->subquery->plan, &answers->root, error));
+    if (expr->subquery->kind == SQL_SUBQUERY_EXISTS) answers->root->root_demand = 1;
     if (count > 0 && expr->subquery->cacheable)
         answers->prefetch = sql_prefetch_new(answers, expr->subquery->kind, answers->root);
     return STATUS_OK;

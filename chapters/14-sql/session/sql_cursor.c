@@ -10,6 +10,7 @@
 #include "sql_history.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
+#include "sql_read_ahead.h"
 #include "sql_run.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
@@ -191,7 +192,8 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
     TRY(sql_statement_authorize(session, request.prepared, error));
     TRY(start_run(session, &request, &portal->run, error));
     if (keep_all) return sql_run_keep_all(portal->run, error);
-    if (request.prepared->bound->effects != SQL_EFFECTS_NONE) /* they belong to FETCH */
+    const struct bound_statement *bound = request.prepared->bound;
+    if (bound->effects != SQL_EFFECTS_NONE || sql_query_locks_rows(bound)) /* left to FETCH */
         return sql_statement_take_snapshot(&session->context, portal->run, error);
     TRY(sql_run_look(portal->run, error));
     sql_run_suspend(portal->run);

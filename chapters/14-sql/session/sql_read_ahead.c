@@ -14,7 +14,7 @@ static bool only_locks(const struct sql_context *context,
 }
 
 /* A query needs UPDATE on a table only to lock its rows. */
-static bool locks_rows(const struct bound_statement *bound) {
+bool sql_query_locks_rows(const struct bound_statement *bound) {
     for (uint32_t i = 0; i < bound->access_count; i++)
         if (bound->accesses[i].privileges & SQL_PRIVILEGE_UPDATE) return true;
     return false;
@@ -24,7 +24,7 @@ enum status sql_read_ahead(struct sql_context *context, const struct sql_executi
                            struct sql_run *run, bool *commits_first, struct sql_error *error) {
     const struct bound_statement *bound = request->prepared->bound;
     bool interleaved = bound->effects == SQL_EFFECTS_INTERLEAVED;
-    bool may_restart = locks_rows(bound) && !bound->calls_set_config &&
+    bool may_restart = sql_query_locks_rows(bound) && !bound->calls_set_config &&
                        txn_isolation_level(context->txn) == TXN_READ_COMMITTED;
     *commits_first = false;
     if (!may_restart && !interleaved && !only_locks(context, request)) return STATUS_OK;
