@@ -570,7 +570,13 @@ static bool decode_value(const struct row_decoder *decoder, struct slice value,
         if (kind != KIND_NULL || !wanted->in_key) sql_column_set(column, row, &datum);
     }
     for (; w < decoder->value_count; w++) {
-        set_absent(&decoder->values[w], batch, row);
+        const struct row_column *absent = &decoder->values[w];
+        if (absent->column_id != ROW_VERSION_ID)
+            set_absent(absent, batch, row);
+        else if (absent->type == SQL_INT8)
+            (void)set_integer(&batch->columns[absent->output], row, row_version(value));
+        else
+            return false;
     }
     return reader_ok(&reader);
 }

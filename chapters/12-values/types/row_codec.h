@@ -19,6 +19,10 @@
  *        Value: how many bytes of the key are the row's; if none, its key columns; then columns as
  *        in a row's value.
  *
+ * A row's version is a 64-bit hash of its value, and is read as the bigint column ROW_VERSION_ID. A
+ * schema change that rewrites the row stores the old version in that column, which then takes
+ * precedence. The next ordinary write leaves it out, like a dropped column.
+ *
  * Bytes that break these rules are CORRUPT, with a message, never a crash. Pure. */
 #ifndef CAIRN_ROW_CODEC_H
 #define CAIRN_ROW_CODEC_H
@@ -72,6 +76,11 @@ bool row_entry_read(struct slice key, struct slice value, struct slice *row_key,
 bool row_entry_same_row(struct slice a, struct slice b);
 
 /* ---- values --------------------------------------------------------------------------------- */
+
+constexpr uint32_t ROW_VERSION_ID = UINT32_MAX;
+
+/* The version of a row with this value, which must not have the column ROW_VERSION_ID. */
+static inline int64_t row_version(struct slice value) { return (int64_t)checksum64(value, 0); }
 
 struct row_field {
     uint32_t column_id; /* from 1 */

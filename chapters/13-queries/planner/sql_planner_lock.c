@@ -4,6 +4,7 @@
  * locked when it is known that they are wanted, not before; and as a row may have changed until
  * then, what is computed from it is computed above. */
 #include "sql_planner_internal.h"
+#include "sql_row_version.h"
 
 /* The same over the columns of one table's rows, where they are in the input. */
 static void find_columns(struct planner *planner, const struct planned *input, uint32_t relation,
@@ -260,6 +261,37 @@ static void mark_untestable(struct sql_expr *expr, bool *marks) {
     }
 }
 
+/* Does the condition require `ctid IN (query)` of the target? `version` is the place of that
+ * column. */
+static bool requires_listed_ctid(const struct sql_expr *expr, uint32_t version) {
+    if (expr->kind == SQL_EXPR_AND) {
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            if (requires_listed_ctid(expr->args[i], version)) return true;
+        return false;
+    }
+    if (expr->kind != SQL_EXPR_SUBQUERY || expr->subquery->kind != SQL_SUBQUERY_ANY ||
+        expr->arg_count != 1)
+        return false;
+    const struct sql_expr *ctid = expr->args[0];
+    const char *op = sql_expr_operator(expr->subquery->query->outputs[0].expr);
+    return op && strcmp(op, "=") == 0 && ctid->kind == SQL_EXPR_CALL && ctid->type == SQL_TID &&
+           planner_relations(ctid) == 1 && sql_expr_uses_column(ctid, version);
+}
+
+/* A query lists the ctids of the statement's snapshot, so a row with a newer version is not among
+ * them. Skipping that row, as PostgreSQL does, spares competing workers a restart each. */
+static bool *decisive_columns(struct planner *planner, const struct sql_table *table,
+                              struct sql_expr *const *conjuncts, uint32_t count) {
+    uint32_t version = table->column_count - 1;
+    for (uint32_t i = 0; i < count && sql_table_has_version(table); i++) {
+        if (!requires_listed_ctid(conjuncts[i], version)) continue;
+        bool *marks = ARENA_ARRAY(planner->arena, bool, table->column_count);
+        marks[version] = true;
+        return marks;
+    }
+    return NULL;
+}
+
 enum status planner_write_input(struct planner *planner, struct bound_from *from,
                                 struct planned *input, const struct sql_plan **late_lock) {
     struct bound_lock target = {.relation = 0, .wait = AST_LOCK_WAIT};
@@ -279,6 +311,7 @@ enum status planner_write_input(struct planner *planner, struct bound_from *from
     struct sql_plan *plan = lock_node(planner, input, input->plan, &target, filter);
     plan->lock.clause = NULL;
     plan->lock.untestable = untestable;
+    plan->lock.decisive = decisive_columns(planner, plan->lock.table, conjuncts, count);
     *late_lock = plan;
     return STATUS_OK;
 }

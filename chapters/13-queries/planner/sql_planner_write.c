@@ -3,10 +3,10 @@
 #include "sql_planner_internal.h"
 
 /* RETURNING sees the row as it was written in front of what the input had: its relation 0 is found
- * there first. */
+ * there first. A DELETE writes no version, and returns the one that its input has read. */
 static void plan_returning(struct planner *planner, const struct bound_select *returning,
                            const struct planned *input, struct sql_plan *write) {
-    uint32_t own = write->write.table->column_count;
+    uint32_t version = write->write.table->column_count, own = version + 1;
     bool inserts = write->kind == SQL_PLAN_INSERT;
     uint32_t others = inserts ? 1 : input->plan->column_count; /* 1: xmax */
     struct sql_plan both = {.column_count = own + others};
@@ -15,22 +15,27 @@ static void plan_returning(struct planner *planner, const struct bound_select *r
     for (uint32_t i = 0; i < own + others; i++)
         written.layout[i] =
             i < own || inserts ? (struct layout_column){0, i} : input->layout[i - own];
+    if (write->kind == SQL_PLAN_DELETE) written.layout[version].index = UINT32_MAX;
     uint32_t count = returning->output_count;
     write->write.returning = ARENA_ARRAY(planner->arena, struct sql_expr *, count + 1);
     for (uint32_t i = 0; i < count; i++) {
         struct sql_expr *expr = planner_remap(planner, returning->outputs[i].expr, &written);
         write->write.returning[i] = sql_expr_fold(planner->arena, expr);
+        write->write.returns_version |= sql_expr_uses_column(expr, version);
     }
     planner_outputs(planner, returning, write, count);
 }
 
-/* Two rows of the table, one behind the other. */
-static void plan_pair(struct planner *planner, const struct sql_table *table, struct planned *out) {
+/* The existing row, followed by the new one. */
+static void plan_pair(struct planner *planner, const struct sql_table *existing,
+                      const struct sql_table *table, struct planned *out) {
+    uint32_t first = existing->column_count;
     out->plan = ARENA_NEW(planner->arena, struct sql_plan);
-    out->plan->column_count = 2 * table->column_count;
+    out->plan->column_count = first + table->column_count;
     out->layout = ARENA_ARRAY(planner->arena, struct layout_column, out->plan->column_count);
     for (uint32_t i = 0; i < out->plan->column_count; i++)
-        out->layout[i] = (struct layout_column){i / table->column_count, i % table->column_count};
+        out->layout[i] =
+            i < first ? (struct layout_column){0, i} : (struct layout_column){1, i - first};
 }
 
 /* Over the columns of `input`. */
@@ -50,11 +55,13 @@ static enum status plan_assignments(struct planner *planner,
     return STATUS_OK;
 }
 
-static enum status plan_conflict(struct planner *planner, const struct bound_conflict *conflict,
+static enum status plan_conflict(struct planner *planner, const struct bound_insert *insert,
                                  struct sql_plan_write *write) {
+    const struct bound_conflict *conflict = insert->conflict;
     struct planned pair = {0};
     struct sql_plan_conflict *planned = ARENA_NEW(planner->arena, struct sql_plan_conflict);
-    plan_pair(planner, write->table, &pair);
+    planned->existing = insert->returning->relations[0].table;
+    plan_pair(planner, planned->existing, write->table, &pair);
     planned->indexes = conflict->indexes;
     planned->index_count = conflict->index_count;
     planned->update = conflict->update;
@@ -83,7 +90,7 @@ enum status planner_insert(struct planner *planner, const struct bound_insert *i
     *out = planner_node(planner, SQL_PLAN_INSERT, source.plan, NULL);
     (*out)->write.table = insert->table;
     if (insert->conflict != NULL && insert->conflict->index_count > 0)
-        TRY(plan_conflict(planner, insert->conflict, &(*out)->write));
+        TRY(plan_conflict(planner, insert, &(*out)->write));
     plan_returning(planner, insert->returning, &source, *out);
     planner_estimate(*out);
     return STATUS_OK;
@@ -94,7 +101,7 @@ enum status planner_insert(struct planner *planner, const struct bound_insert *i
 static enum status plan_write(struct planner *planner, enum sql_plan_kind kind,
                               const struct sql_table *table, struct bound_select *rows,
                               struct planned *input, struct sql_plan **out) {
-    uint32_t *row = ARENA_ARRAY(planner->arena, uint32_t, table->column_count);
+    uint32_t *row = ARENA_ARRAY(planner->arena, uint32_t, rows->relations[0].column_count);
     for (uint32_t i = 0; i < table->column_count; i++)
         planner->needed[0][i] = true;
     planner->writes = true;

@@ -53,9 +53,13 @@ enum status alter_check_unchanged(struct ddl *ddl, const struct sql_table *table
 /* The table becomes `after`, and the rows of alter->table are written anew. `values` has for each
  * column of `after` an expression over the old row, or NULL to keep its value; it may be NULL
  * itself. New columns get their defaults. Rules that the values may break are the caller's matter,
- * but for unique keys: 23505. */
+ * but for unique keys: 23505. Without `values`, the rows keep their ctids if they keep their
+ * key. */
 enum status alter_rewrite(struct alter *alter, const struct sql_table *after,
                           struct ast_expr *const *values) MUST_CHECK;
+/* Writes the rows anew, and computes the generated columns that are marked, by their places, as the
+ * table's owner. `regenerated` may be NULL. Otherwise it is like alter_rewrite. */
+enum status alter_regenerate(struct alter *alter, const bool *regenerated) MUST_CHECK;
 /* Rows lie in the order of their primary key: it comes in the place of the hidden one. */
 enum status alter_add_key(struct alter *alter, const struct sql_index *index) MUST_CHECK;
 
@@ -79,6 +83,9 @@ enum status alter_end_drops(struct alter *alter) MUST_CHECK;
 void alter_begin_types(struct alter *alter);
 enum status alter_set_type(struct alter *alter) MUST_CHECK;
 enum status alter_end_types(struct alter *alter, const struct sql_table *before) MUST_CHECK;
+/* After a rewrite: validates the checks and foreign keys that use a column that is marked, by its
+ * place. */
+enum status alter_check_changed(struct alter *alter, const bool *changed) MUST_CHECK;
 enum status alter_set_logging(struct alter *alter) MUST_CHECK;
 /* Of an index, by its place. */
 enum status alter_rename_index(struct alter *alter, uint32_t place) MUST_CHECK;

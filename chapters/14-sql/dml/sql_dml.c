@@ -70,7 +70,7 @@ static enum status for_each_batch(struct dml *dml, take_batch take, const struct
         if (first) TRY(check_calls(dml, error));
         TRY(take(dml, &eval, batch, error));
         if (is_interleaved(dml)) TRY(sql_row_writer_flush(&dml->writer, error));
-        TRY(sql_returning_end(&dml->returning, &eval, error));
+        TRY(sql_returning_end(&dml->returning, &dml->writer.entries, &eval, error));
     }
 }
 

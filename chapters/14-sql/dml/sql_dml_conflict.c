@@ -119,20 +119,22 @@ static enum status find_rows(struct dml *dml, const struct sql_batch *batch,
 /* Puts the rows that were found beside the new ones. */
 static enum status pair_rows(struct dml *dml, const struct sql_batch *batch,
                              struct conflicts *conflicts, struct sql_error *error) {
-    const struct sql_table *table = dml->writer.table;
+    const struct sql_table *table = dml->plan->conflict->existing;
     struct arena *scratch = &dml->scratch;
     struct row_decoder decoder;
     struct sql_batch *both = &conflicts->both;
-    uint32_t own = table->column_count;
-    *both = (struct sql_batch){.row_count = batch->row_count, .column_count = 2 * own};
+    uint32_t own = table->column_count, new_count = dml->writer.table->column_count;
+    *both = (struct sql_batch){.row_count = batch->row_count, .column_count = own + new_count};
     both->columns = ARENA_ARRAY(scratch, struct sql_column, both->column_count);
     conflicts->places = ARENA_ARRAY(scratch, uint32_t, own);
     conflicts->rows = ARENA_ARRAY(scratch, uint16_t, SQL_BATCH_ROWS);
     for (uint32_t c = 0; c < own; c++) {
         sql_column_init(&both->columns[c], scratch, table->columns[c].type.type, batch->row_count);
-        bool unset = dml->writer.table->columns[c].hidden; /* the new row has no rowid yet */
-        both->columns[own + c] = unset ? both->columns[c] : dml->inserted.rows.columns[c];
         conflicts->places[c] = c;
+    }
+    for (uint32_t c = 0; c < new_count; c++) {
+        bool unset = table->columns[c].hidden; /* the new row has no rowid yet */
+        both->columns[own + c] = unset ? both->columns[c] : dml->inserted.rows.columns[c];
     }
     sql_entry_decoder_init(&decoder, scratch, table, &table->indexes[0], conflicts->places, own);
     uint32_t count = 0;

@@ -10,6 +10,7 @@
 #include "sql_gather.h"
 #include "sql_path.h"
 #include "sql_references.h"
+#include "sql_row_version.h"
 #include "sql_run.h"
 #include "sql_shards.h"
 #include "sql_system.h"
@@ -109,6 +110,7 @@ static enum status bind_tree(struct sql_context *context, struct sql_prepared *p
         .clock = &context->clock,
         .unicode = context->catalog.unicode,
         .answers = sql_server_answers(context->server),
+        .row_versions = sql_row_versions_enabled(context->server->options.features),
         .objects = &context->objects,
         .sees_write_only = inner->sees_write_only,
         .param_count = inner->value_count,

@@ -5,6 +5,7 @@
 #ifndef CAIRN_SQL_RETURNING_H
 #define CAIRN_SQL_RETURNING_H
 
+#include "sql_entry.h"
 #include "sql_run.h"
 
 struct sql_returning {
@@ -26,8 +27,8 @@ void sql_returning_begin(struct sql_returning *returning, struct arena *scratch,
 void sql_returning_add(struct sql_returning *returning, const struct sql_datum *row, uint32_t at);
 /* After that, for an INSERT: whether ON CONFLICT has updated the row. */
 void sql_returning_set_xmax(struct sql_returning *returning, uint32_t at, bool updated);
-/* Computes what the batch returns. */
-enum status sql_returning_end(struct sql_returning *returning, struct sql_eval_context *context,
-                              struct sql_error *error) MUST_CHECK;
+/* Computes what the batch returns. `entries` has encoded the rows that were written. */
+enum status sql_returning_end(struct sql_returning *returning, struct sql_entry_maker *entries,
+                              struct sql_eval_context *context, struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -80,16 +80,27 @@ static enum status refuse_old_null(const char *table, const char *column, struct
                          "column \"%s\" of relation \"%s\" contains null values", column, table);
 }
 
+/* The error already speaks of existing rows, so it gets no cause that alter_say_of_old rewords. */
+static enum status blame_old_row(const struct sql_table *table, const char *column,
+                                 const char *constraint, struct sql_error *error) {
+    sql_error_blame_schema(error, table->object.schema);
+    sql_error_blame(error, table->object.name, column, constraint);
+    error->cause = CAUSE_NONE;
+    return STATUS_INVALID;
+}
+
 enum status sql_refuse_old_null(const struct sql_table *table,
                                 const struct sql_table_column *column, struct sql_error *error) {
-    return refuse_old_null(table->object.name, column->name, error);
+    (void)refuse_old_null(table->object.name, column->name, error);
+    return blame_old_row(table, column->name, "", error);
 }
 
 enum status sql_refuse_old_row(const struct sql_table *table, const struct sql_table_check *check,
                                struct sql_error *error) {
-    return sql_error_set(error, SQLSTATE_CHECK_VIOLATION,
-                         "check constraint \"%s\" of relation \"%s\" is violated by some row",
-                         check->name, table->object.name);
+    (void)sql_error_set(error, SQLSTATE_CHECK_VIOLATION,
+                        "check constraint \"%s\" of relation \"%s\" is violated by some row",
+                        check->name, table->object.name);
+    return blame_old_row(table, "", check->name, error);
 }
 
 enum status sql_check_unchanged(struct sql_row_writer *writer, const struct sql_datum *row,

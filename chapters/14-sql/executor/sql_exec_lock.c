@@ -122,6 +122,8 @@ static enum status test_conditions(struct sql_node *node, uint16_t row, bool *qu
                                    struct sql_error *error) {
     const struct lock_state *state = node->state;
     const struct sql_plan_lock *lock = &node->plan->lock;
+    *qualifies = lock->decisive == NULL || !differs(node, row, lock->decisive);
+    if (!*qualifies) return STATUS_OK;
     if (lock->untestable != NULL && differs(node, row, lock->untestable))
         TRY(node->exec->source->restart(node->exec->source->context, error));
     for (uint32_t j = 0; j < lock->rejoin_count; j++) {
@@ -130,7 +132,6 @@ static enum status test_conditions(struct sql_node *node, uint16_t row, bool *qu
         for (uint32_t c = 0; c < lock->rejoins[j].nullable_count && !matches; c++)
             sql_column_set_null(&node->batch.columns[lock->rejoins[j].nullable[c]], row);
     }
-    *qualifies = true;
     if (state->filter) TRY(evaluate(node, state->filter, row, qualifies, error));
     const struct sql_row_source *source = node->exec->source;
     bool matters = lock->wait == AST_LOCK_SKIP && (*qualifies || lock->untestable != NULL);

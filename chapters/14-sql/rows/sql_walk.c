@@ -3,6 +3,7 @@
 
 #include "co.h"
 #include "sql_entry.h"
+#include "sql_row_version.h"
 #include "sql_shards.h"
 #include "txn_locks.h"
 
@@ -17,6 +18,7 @@ static void reader_init(struct page_reader *reader, const struct sql_table *tabl
                         struct budget *memory) {
     arena_init_from(&reader->arena, memory);
     arena_init_from(&reader->page, memory);
+    table = sql_table_with_version(&reader->arena, table);
     uint32_t *columns = ARENA_ARRAY(&reader->arena, uint32_t, table->column_count);
     reader->types = ARENA_ARRAY(&reader->arena, enum sql_type, table->column_count);
     for (uint32_t c = 0; c < table->column_count; c++) {
@@ -36,13 +38,14 @@ static enum status decode(struct page_reader *reader, const struct sql_table *ta
                           const struct txn_row *rows, size_t count, struct sql_batch *batch,
                           struct sql_error *error) {
     arena_reset(&reader->page);
-    sql_batch_init(batch, &reader->page, reader->types, table->column_count, (uint32_t)count);
+    sql_batch_init(batch, &reader->page, reader->types, table->column_count + 1, (uint32_t)count);
     for (uint32_t i = 0; i < count; i++) {
         struct error lower;
         enum status status = row_decode(&reader->decoder, rows[i].key, rows[i].value, batch, i,
                                         &reader->page, &lower);
         if (status != STATUS_OK) return sql_error_from(error, &lower);
     }
+    batch->column_count--; /* see sql_walk_versions */
     sql_batch_set_rows(batch, (uint32_t)count);
     return sql_arena_check(&reader->page, error);
 }

@@ -27,6 +27,11 @@ struct sql_walk {
 typedef enum status (*sql_visit_rows)(void *arg, const struct sql_batch *rows,
                                       struct sql_error *error);
 
+/* The versions (row_codec.h) of the rows of such a page. */
+static inline const struct sql_column *sql_walk_versions(const struct sql_batch *rows) {
+    return &rows->columns[rows->column_count];
+}
+
 /* The next rows, at most max_rows of them (0: all), read through `txn` with these flags (txn.h). A
  * failure leaves the walk where it was. Memory comes from `memory`, and so does the pace. */
 enum status sql_walk_rows(struct sql_walk *walk, struct txn *txn, unsigned flags, uint64_t max_rows,
