@@ -13,7 +13,8 @@ CHANGES = ["ALTER TABLE t ADD plain int DEFAULT 7", "ALTER TABLE t DROP dropped"
 def only_a_write_of_a_row_changes_its_ctid():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
         for key, options in ("", ""), (", PRIMARY KEY (s, id)", ""), (", PRIMARY KEY (id)", "WITH (hash_shards = 3)"):
-            session.run(f"""DROP TABLE IF EXISTS t; DROP TYPE IF EXISTS state; CREATE TYPE state AS ENUM ('open', 'done');
+            session.run(f"""DROP TABLE IF EXISTS t; DROP TYPE IF EXISTS state;
+                CREATE TYPE state AS ENUM ('open', 'done');
                 CREATE TABLE t (id int, s state, n int, dropped text{key}) {options};
                 INSERT INTO t SELECT i, 'open', 0, 'x' FROM generate_series(1, 50) i""")
             listing = "SELECT ctid, id FROM t ORDER BY id"

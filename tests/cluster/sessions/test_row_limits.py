@@ -6,6 +6,7 @@ from cairntest.pgwire import bind, message
 from cairntest.processes import Cluster
 
 ROWS = 1200
+SHARDED = "WITH (hash_shards = 3)"
 QUERIES = ["ORDER BY id FOR UPDATE", "FOR SHARE", "WHERE n = 0 ORDER BY id DESC FOR UPDATE SKIP LOCKED",
            "WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8, 9) FOR UPDATE", "ORDER BY id LIMIT 500 FOR UPDATE NOWAIT"]
 
@@ -30,7 +31,7 @@ def locked_ids(session):
 @test
 def each_execute_locks_the_rows_that_it_returns_and_no_others():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as worker, cluster[1].connect() as other:
-        for options, level in ("", "READ COMMITTED"), ("", "SERIALIZABLE"), ("WITH (hash_shards = 3)", "READ COMMITTED"):
+        for options, level in ("", "READ COMMITTED"), ("", "SERIALIZABLE"), (SHARDED, "READ COMMITTED"):
             other.run(f"DROP TABLE IF EXISTS job; CREATE TABLE job (id int PRIMARY KEY, n int) {options}")
             other.run(f"INSERT INTO job SELECT generate_series(1, {ROWS}), 0")
             for query in QUERIES:
