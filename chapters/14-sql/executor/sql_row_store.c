@@ -87,21 +87,26 @@ static void link_row(struct sql_row_index *index, uint32_t number) {
     *head = number;
 }
 
-/* Doubles and links all rows again. */
+/* Doubles and links all rows again. Touching megabytes of new memory takes milliseconds, so the
+ * arrays are not zeroed, and are filled in slices. */
 static void grow_index(struct sql_row_index *index) {
     uint32_t capacity = index->capacity == 0 ? 16 : index->capacity * 2;
-    uint32_t *next = ARENA_ARRAY(index->arena, uint32_t, capacity);
-    uint64_t *hashes = ARENA_ARRAY(index->arena, uint64_t, capacity);
-    if (index->count > 0) memcpy(hashes, index->hashes, index->count * sizeof *hashes);
+    uint32_t *next = arena_alloc(index->arena, capacity * sizeof *next);
+    const uint64_t *old_hashes = index->hashes;
     index->next = next;
-    index->hashes = hashes;
+    index->hashes = arena_alloc(index->arena, capacity * sizeof *index->hashes);
     index->capacity = capacity;
     index->head_count = capacity;
     index->heads = arena_alloc(index->arena, capacity * sizeof *index->heads);
-    memset(index->heads, 0xFF, capacity * sizeof *index->heads);
+    enum { SLICE_HEADS = 4096, STEPS_A_HEAD = 8, STEPS_A_ROW = 16 };
+    uint32_t slice = capacity < SLICE_HEADS ? capacity : SLICE_HEADS;
+    for (uint32_t first = 0; first < capacity; first += slice) {
+        (void)pace_step(arena_pace(index->arena), (uint64_t)slice * STEPS_A_HEAD);
+        memset(index->heads + first, 0xFF, slice * sizeof *index->heads);
+    }
     for (uint32_t number = 0; number < index->count; number++) {
-        enum { STEPS_A_ROW = 16 };
         (void)pace_step(arena_pace(index->arena), STEPS_A_ROW); /* its owner sees when to stop */
+        index->hashes[number] = old_hashes[number];
         link_row(index, number);
     }
 }
