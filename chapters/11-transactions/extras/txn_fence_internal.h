@@ -18,7 +18,7 @@ struct txn_fence {
     /* If not 0, earlier statements used older descriptors, and this is the `since` of the oldest.
      * The fences from there to `since` must spare the transaction. */
     hlc_timestamp kept_since;
-    hlc_timestamp kept_until; /* they are known to, up to this timestamp */
+    hlc_timestamp kept_until; /* all fences are known to spare it, up to this timestamp */
     /* If not 0, a statement has written while it saw two versions, so no fence spares the
      * transaction. This is the position among the writes at which that was noticed. */
     uint64_t mixed_at;
@@ -43,6 +43,7 @@ struct txn_fence_index {
     struct txn_fence *open; /* a list that includes every fence not yet checked up to `open_at` */
     hlc_timestamp open_at;
     bool reads_pass; /* txn_let_reads_pass */
+    bool locks_pass; /* txn_let_locks_pass */
 };
 
 /* Both return the fences that a read of these keys must check, in the call's arena, and mark them
@@ -60,7 +61,8 @@ void txn_split_fences(struct txn *txn, struct txn_parts *parts, hlc_timestamp un
 /* Records that the fences marked as `asked` were not raised up to `until`. */
 void txn_fences_held(struct txn *txn, hlc_timestamp until);
 /* A locking read has found this version of the key, which the statement may replace. CONFLICT if a
- * newer descriptor than the statement's was in use by then. May suspend. */
+ * newer descriptor than the statement's was in use by then, unless txn_let_locks_pass applies. May
+ * suspend. */
 enum status txn_fences_cover(struct txn *txn, unsigned flags, struct slice key,
                              hlc_timestamp version, struct error *error) MUST_CHECK;
 /* Records that a fence was raised (txn_is_outdated). Sets `error` and returns CONFLICT. */

@@ -64,25 +64,3 @@ enum status txn_changes_next(struct txn *txn, struct txn_changes *cursor, struct
         if (status != STATUS_OK) return txn_leave(txn, status);
     }
 }
-
-void txn_retain(struct txn *txn) {
-    if (txn->history.retained) return;
-    txn->history.retained = true;
-    txn->history.retained_since_ns = env_now_ns(txn->manager->options.env);
-}
-
-hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uint64_t max_ns,
-                                          bool *any) {
-    uint64_t now_ns = env_now_ns(manager->options.env);
-    hlc_timestamp oldest = HLC_MAX;
-    *any = false;
-    for (const struct txn *txn = manager->first; txn != NULL; txn = txn->next) {
-        if (!txn->history.retained || txn_state(txn) != STATUS_OK) continue;
-        *any = true;
-        uint64_t age_ns = now_ns - txn->history.retained_since_ns;
-        hlc_timestamp snapshot = txn->history.first_snapshot;
-        if (snapshot == 0) snapshot = txn->read_timestamp;
-        if (age_ns <= max_ns && snapshot != 0 && snapshot < oldest) oldest = snapshot;
-    }
-    return oldest;
-}

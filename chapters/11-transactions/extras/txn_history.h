@@ -31,13 +31,30 @@ struct txn_changes {
 enum status txn_changes_next(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
                              const Cairn__KvChangesReply **page, struct error *error) MUST_CHECK;
 
-/* Marks the transaction's snapshot as needed until the transaction ends, so that
- * txn_manager_oldest_retained reports it. */
+/* ---- holding back garbage collection (txn_retain.c) ------------------------------------------ */
+
+/* A transaction needs the history since three timestamps:
+ *  - the oldest snapshot at which it may still read;
+ *  - the timestamp from which its commit validates reads. A collected deletion leaves no trace, so
+ *    the commit cannot show that a span or a missing key is unchanged. It can for a locked row;
+ *  - the last check of each fence that its commit relies on, because old fences are collected too.
+ */
+
+/* Makes txn_manager_oldest_retained report the transaction's needs until it ends. */
 void txn_retain(struct txn *txn);
-/* The oldest snapshot among live transactions that called txn_retain at most `max_ns` ago; HLC_MAX
- * if there is none. Sets *any to whether any live transaction has called txn_retain. */
+/* Between statements at TXN_READ_COMMITTED: declares that no earlier snapshot will be read again.
+ * Does nothing at the other levels. Never suspends. */
+void txn_release_snapshots(struct txn *txn);
+/* The oldest timestamp that is needed by a live transaction that called txn_retain at most `max_ns`
+ * ago; HLC_MAX if there is none. Sets *any to whether any live transaction has called txn_retain.
+ */
 hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uint64_t max_ns,
                                           bool *any);
+/* Checks again the fences for whose sake alone a retained transaction needs a timestamp below
+ * `before`. A check that fails leaves that need as it is. Suspends; the transactions may run or end
+ * meanwhile. */
+void txn_manager_renew_fences(struct txn_manager *manager, hlc_timestamp before,
+                              const struct request *request);
 
 /* ---- for the gateway ------------------------------------------------------------------------- */
 
@@ -45,8 +62,18 @@ struct txn_history {
     bool fixed; /* it reads at a given timestamp, and neither writes nor locks */
     bool retained;
     uint64_t retained_since_ns;
-    hlc_timestamp first_snapshot; /* at read committed, a cursor may return to it; 0: none yet */
+    /* At TXN_READ_COMMITTED. A timestamp is 0 if there is none. */
+    hlc_timestamp first_snapshot;
+    hlc_timestamp oldest_snapshot; /* since txn_release_snapshots; a cursor may return to it */
+    bool validates_gaps;           /* the commit may validate more than locked rows */
 };
+
+/* Call before the read timestamp is replaced by that of another statement. */
+void txn_history_leave_snapshot(struct txn *txn);
+/* Call before a read with these flags, as of `timestamp`, is added to what the commit validates.
+ * May suspend, and fails as txn_refresh does. */
+enum status txn_history_note_read(struct txn *txn, unsigned flags, hlc_timestamp timestamp,
+                                  struct error *error) MUST_CHECK;
 
 /* The value of kv_call.follower_read for this command. */
 bool txn_reads_from_followers(const struct txn *txn, uint32_t command);

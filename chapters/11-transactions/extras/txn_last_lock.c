@@ -2,7 +2,8 @@
  *
  * Applications lock a row with SELECT FOR UPDATE and update it in the next statement. Nobody else
  * can have changed it in between, so the second read needs no command. If the leader has lost the
- * lock, the commit finds out: it has the claim of the first read. */
+ * lock, the commit finds out: it has the claim of the first read. The table's descriptor may have
+ * changed, though, so a READ COMMITTED statement still checks its fence (txn_check_fences). */
 #include "rpc.h"
 #include "txn_internal.h"
 

@@ -22,7 +22,7 @@ void txn_snapshot_renew(struct txn *txn) {
 struct txn_snapshot txn_snapshot_push(struct txn *txn) {
     struct txn_snapshot outer = {txn->read_timestamp, txn->is_pinned};
     if (txn->isolation != TXN_READ_COMMITTED) return outer;
-    if (txn->history.first_snapshot == 0) txn->history.first_snapshot = txn->read_timestamp;
+    txn_history_leave_snapshot(txn);
     txn->read_timestamp = 0;
     txn->is_pinned = false;
     return outer;

@@ -35,6 +35,12 @@ struct txn_snapshot {
 struct txn_snapshot txn_snapshot_push(struct txn *txn) MUST_CHECK;
 void txn_snapshot_pop(struct txn *txn, struct txn_snapshot outer);
 
+/* At TXN_READ_COMMITTED, a locking read may find a version that is newer than the snapshot. If a
+ * fence (txn_fence.h) lies between the two, the read fails, because the statement must not replace
+ * that version under the older descriptor. While this is set, it passes a fence that spares the
+ * transaction. The caller must write nothing meanwhile. */
+void txn_let_locks_pass(struct txn *txn, bool pass);
+
 /* ---- for the gateway ------------------------------------------------------------------------- */
 
 /* The only way in which a statement's snapshot advances. Does nothing if it is at `to` or later.

@@ -24,6 +24,9 @@ void sql_modes_apply(const struct sql_session *session);
 enum status sql_modes_check(struct sql_session *session, const struct ast_statement *statement,
                             bool writes_in_with, bool only_temporary,
                             struct sql_error *error) MUST_CHECK;
+/* A statement has succeeded. At READ COMMITTED, the transaction's GC hold no longer covers the
+ * snapshots so far, unless a portal is still reading. */
+void sql_modes_end_statement(struct sql_session *session);
 /* Counts as a query: the isolation level and the snapshot can no longer be replaced. */
 void sql_modes_note_query(struct sql_session *session);
 /* A transaction with these modes has failed. If that is a serialization failure, and the

@@ -38,13 +38,21 @@ SQL_TEST("1", 0, a_key_that_changes_through_a_generated_column_is_still_checked)
 }
 
 SQL_TEST("1", 0, an_update_of_the_row_that_was_just_locked_sends_nothing) {
-    begin(client);
+    run(client, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 0), (2, 0)");
+    client_stop_heartbeats(client);
+    run(client, "BEGIN ISOLATION LEVEL SERIALIZABLE");
     run(client, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
     assert_int_equal(0, commands_of(client, "UPDATE t SET v = v + 1 WHERE id = 1"));
     run(client, "SELECT v FROM t WHERE id = 2 FOR SHARE");
     assert_int_equal(1, commands_of(client, "UPDATE t SET v = v + 1 WHERE id = 2"));
     run(client, "COMMIT");
     assert_answer("sum\n2\nSELECT 1\n", client, "SELECT sum(v) FROM t");
+}
+
+SQL_TEST("1", 0, at_read_committed_that_update_sends_only_the_check_of_its_table) {
+    begin(client);
+    run(client, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
+    assert_int_equal(1, commands_of(client, "UPDATE t SET v = v + 1 WHERE id = 1"));
 }
 
 static uint64_t commands_of_delete_after(struct client *client, const char *write) {

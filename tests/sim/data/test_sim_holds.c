@@ -1,5 +1,6 @@
 /* test_sim_holds.c - what keeps old versions from being collected, and for how long. */
 #include "harness.h"
+#include "mem.h"
 #include "sim_client.h"
 #include "threshold.h"
 
@@ -82,6 +83,76 @@ TEST("1", 0, a_cursor_at_read_committed_keeps_its_snapshot_while_other_statement
     sim_run(scene.cluster.sim, 10 * RETENTION_NS);
     assert_string_equal("2\n0\n", read_ok(&scene, "FETCH ALL c"));
     close_scene(&scene);
+}
+
+/* Lets the collector remove all that no hold keeps, old fences included. */
+static void outlast_retention(struct scene *scene) {
+    for (int round = 0; round < 4; round++) {
+        sim_client_surely(&scene->writer, "CREATE TABLE scratch (n int)");
+        sim_client_surely(&scene->writer, "DROP TABLE scratch");
+        write_and_wait(scene, "UPDATE t SET v = v + 1 WHERE id = 1", 2 * RETENTION_NS);
+    }
+}
+
+TEST("1", 0, a_writer_outlasts_the_retention) {
+    static const char *const levels[] = {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"};
+    static const char *const writes[] = {"ALTER TABLE u ADD w int", "UPDATE u SET v = v + 1",
+                                         "INSERT INTO u SELECT max(id) + 1 FROM u",
+                                         "INSERT INTO log VALUES (1)", "SELECT note()"};
+    struct scene scene;
+    open_scene(&scene);
+    read_ok(&scene, "CREATE TABLE u (id int PRIMARY KEY, v int); INSERT INTO u VALUES (1, 0);"
+                    "CREATE TABLE log (n int); CREATE TABLE late (n int); CREATE FUNCTION note() "
+                    "RETURNS void LANGUAGE sql AS 'INSERT INTO log SELECT count(*) FROM u'");
+    for (size_t i = 0; i < ARRAY_LEN(levels) * ARRAY_LEN(writes); i++) {
+        read_ok(&scene, "ALTER TABLE u DROP IF EXISTS w");
+        read_ok(&scene, "SELECT FROM late, log, u");
+        sim_client_surely(&scene.writer, "DROP TABLE IF EXISTS other; CREATE TABLE other ()");
+        read_ok(&scene, arena_printf(&scene.arena, "BEGIN ISOLATION LEVEL %s; %s",
+                                     levels[i / ARRAY_LEN(writes)], writes[i % ARRAY_LEN(writes)]));
+        outlast_retention(&scene);
+        read_ok(&scene, "TABLE late; INSERT INTO u SELECT max(id) + 1 FROM u");
+        outlast_retention(&scene);
+        read_ok(&scene, "COMMIT");
+    }
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_read_committed_writer_outlasts_a_grant_that_is_older_than_the_retention) {
+    struct scene scene;
+    open_scene(&scene);
+    read_ok(&scene, "CREATE TABLE log (n int)");
+    read_ok(&scene, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO log VALUES (1)");
+    sim_client_surely(&scene.writer, "GRANT SELECT ON log TO PUBLIC");
+    outlast_retention(&scene);
+    read_ok(&scene, "INSERT INTO log VALUES (2)");
+    outlast_retention(&scene);
+    assert_string_equal("2\n", read_ok(&scene, "COMMIT; SELECT count(*) FROM log"));
+    close_scene(&scene);
+}
+
+/* Afterwards the transaction commits, with an insert that must be validated. */
+static void assert_keeps_no_history(const char *statements) {
+    struct scene scene;
+    const char *query = open_scene(&scene);
+    read_ok(&scene, "CREATE TABLE u (id int PRIMARY KEY, v int); INSERT INTO u VALUES (1, 0)");
+    read_ok(&scene, statements);
+    outlast_retention(&scene);
+    assert_int_equal(SIM_OK, sim_client_run(&scene.writer, 1, "SHOW HOLDS", 10 * NS_PER_S));
+    assert_int_equal(0, scene.writer.rows.len);
+    assert_int_equal(SIM_FAILED, sim_client_run(&scene.writer, 1, query, 10 * NS_PER_S));
+    assert_string_equal("72000", scene.writer.sqlstate);
+    if (strstr(statements, "READ COMMITTED")) read_ok(&scene, "INSERT INTO u VALUES (2); COMMIT");
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_block_that_has_only_read_places_no_hold) {
+    assert_keeps_no_history("BEGIN; TABLE u");
+    assert_keeps_no_history("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE u");
+}
+
+TEST("1", 0, a_read_committed_writer_keeps_no_snapshot_that_it_has_finished_with) {
+    assert_keeps_no_history("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t; UPDATE u SET v = 1");
 }
 
 TEST("1", 0, the_hold_of_a_crashed_node_expires) {
