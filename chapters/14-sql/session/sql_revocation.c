@@ -7,6 +7,7 @@
 #include "peers.h"
 #include "rpc_client.h"
 #include "rpc_service.h"
+#include "sql_catalog_shadow.h"
 #include "sql_globals.h"
 #include "sql_login.h"
 
@@ -84,10 +85,8 @@ static bool expire_peers(struct sql_server *server, uint64_t deadline_ns) {
     return all_confirmed;
 }
 
-void sql_revocation_announce(struct sql_server *server) {
+static void announce(struct sql_server *server) {
     struct env *env = server->options.env;
-    sql_globals_note_revocation(server);
-    if (!server->registry.peers || peers_count(server->registry.peers) == 0) return;
     uint64_t max_age_ns = SQL_GLOBALS_MAX_AGE_NS;
     if (server->options.authenticates) max_age_ns += SQL_LOGIN_MAX_AGE_NS;
     uint64_t expiry_ns = env_deadline_ns(env, max_age_ns + CLOCK_MARGIN_NS);
@@ -95,4 +94,15 @@ void sql_revocation_announce(struct sql_server *server) {
     if (may_call && expire_peers(server, expiry_ns)) return;
     for (uint64_t now_ns; (now_ns = env_now_ns(env)) < expiry_ns;)
         if (co_sleep(env, expiry_ns - now_ns) != STATUS_OK) return;
+}
+
+bool sql_revocation_is_due(const struct sql_context *context) {
+    return context->identity.changed_globals && context->identity.may_revoke;
+}
+
+void sql_revocation_after_commit(struct sql_server *server, bool revokes,
+                                 const struct sql_new_name *new_names) {
+    if (revokes) sql_globals_note_revocation(server);
+    if (!server->registry.peers || peers_count(server->registry.peers) == 0) return;
+    if (revokes || sql_new_names_may_shadow(server, new_names)) announce(server);
 }

@@ -4,7 +4,10 @@
  *
  * Nodes cache roles and grants for SQL_GLOBALS_MAX_AGE_NS. After the commit, the gateway tells each
  * node to expire them. If a node does not confirm that, or knows a node that the gateway does not,
- * the gateway waits until every cache has expired by age. Below feature level 9 it always does. */
+ * the gateway waits until every cache has expired by age. Below feature level 9 it always does.
+ *
+ * The same message makes a node poll the catalog, so it also serves a new name that may hide
+ * another object (sql_catalog_shadow.h). */
 #ifndef CAIRN_SQL_REVOCATION_H
 #define CAIRN_SQL_REVOCATION_H
 
@@ -15,8 +18,12 @@ enum { METHOD_RIGHTS_EXPIRE = 0x0E12 }; /* never reused */
 
 /* Registers the method with `rpc`. The service belongs to sql_server_options.tasks. */
 void sql_revocation_serve(struct sql_server *server, struct rpc_server *rpc);
-/* Call after a commit that may have taken rights away. Returns when no node's cache can still grant
- * them, or when this node stops. Suspends; the statement's cancellation does not end the wait. */
-void sql_revocation_announce(struct sql_server *server);
+/* Whether the session's open transaction may take rights away. Never suspends. */
+bool sql_revocation_is_due(const struct sql_context *context);
+/* Call after every commit, with what sql_revocation_is_due and sql_new_names_take said of it.
+ * Returns when no node's cache can still grant the lost rights or miss a name that hides another,
+ * or when this node stops. May suspend; the statement's cancellation does not end the wait. */
+void sql_revocation_after_commit(struct sql_server *server, bool revokes,
+                                 const struct sql_new_name *new_names);
 
 #endif

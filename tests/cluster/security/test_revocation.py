@@ -47,6 +47,24 @@ def a_right_ends_on_another_node_before_its_removal_returns():
 
 
 @test
+def a_locked_row_gives_no_right_to_later_statements():
+    uses = ("UPDATE account SET n = 1 WHERE id = 1", "DELETE FROM account WHERE id = 1",
+            "INSERT INTO account VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 1",
+            "SELECT n FROM account WHERE id = 1 FOR UPDATE", "SELECT touch()")
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as admin:
+        admin.run("""CREATE USER anna; CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account VALUES (1);
+            CREATE FUNCTION touch() RETURNS void LANGUAGE sql AS 'UPDATE account SET n = 1 WHERE id = 1'""")
+        with cluster[2].connect(user="anna") as anna:
+            for use in uses:
+                admin.run("GRANT ALL ON account TO anna")
+                anna.run(f"BEGIN ISOLATION LEVEL READ COMMITTED; {use}; ROLLBACK")
+                anna.run("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM account WHERE id = 1 FOR UPDATE")
+                admin.run("REVOKE ALL ON account FROM anna")
+                equal("42501", sqlstate_of(anna.query, use), use)
+                anna.run("ROLLBACK")
+
+
+@test
 def a_node_that_missed_the_announcement_grants_nothing_afterwards():
     with Cluster() as cluster:
         leader = cluster.leader()
@@ -67,18 +85,19 @@ def creating_and_granting_does_not_wait_for_a_node_that_is_down():
     numbers = itertools.count()
 
     def commits_without_wait():
-        s = f"s{next(numbers)}"
-        admin.run(f"""BEGIN; CREATE SCHEMA {s}; CREATE TABLE {s}.t (i int); CREATE INDEX ON {s}.t (i);
-            CREATE VIEW {s}.v AS TABLE {s}.t; CREATE SEQUENCE {s}.n; CREATE TYPE {s}.e AS ENUM ();
-            CREATE DOMAIN {s}.d int; GRANT SELECT ON {s}.t TO anna""")
+        n = next(numbers)
         start = time.monotonic()
+        admin.run(f"""BEGIN; CREATE TABLE s.t{n} (i int); CREATE INDEX ON s.t{n} (i);
+            CREATE VIEW s.v{n} AS TABLE s.t{n}; CREATE SEQUENCE s.n{n}; CREATE TYPE s.e{n} AS ENUM ();
+            CREATE DOMAIN s.d{n} int; CREATE TEMP TABLE t{n} (i int); GRANT SELECT ON s.t{n} TO anna;
+            COMMIT; BEGIN; CREATE FUNCTION s.f{n}() RETURNS int RETURN 1""")
         admin.run("COMMIT")
         return time.monotonic() - start < 1
 
     with Cluster() as cluster:
         leader = cluster.leader()
         with leader.connect() as admin:
-            admin.run("CREATE USER anna")
+            admin.run("CREATE USER anna; CREATE SCHEMA s")
             next(node for node in cluster.nodes if node is not leader).kill()
             until("a commit without the wait", commits_without_wait)
 
