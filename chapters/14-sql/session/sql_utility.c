@@ -140,7 +140,7 @@ enum status sql_command_show_jobs(struct sql_command *command) {
         row[0] = arena_printf(command->arena, "%" PRIu64, jobs[i]->id);
         row[1] = arena_printf(command->arena, "%s %s", jobs[i]->kind, jobs[i]->what);
         row[2] = arena_printf(command->arena, "%" PRIu64, jobs[i]->rows + jobs[i]->run_entries);
-        row[3] = failed ? "taken back" : jobs[i]->finished ? "done" : "running";
+        row[3] = !jobs[i]->finished ? "running" : failed ? "taken back" : "done";
         row[4] = arena_printf(command->arena, "%" PRIu64, jobs[i]->node_id);
         row[5] = failed ? jobs[i]->message : NULL;
     }
