@@ -37,6 +37,9 @@ struct slice sql_advisory_key(uint8_t out[SQL_ADVISORY_KEY_BYTES], uint64_t clas
 /* The keeper of a node's locks: renews them and lets them go. */
 void sql_advisory_start(struct sql_server *server);
 void sql_advisory_stop(struct sql_server *server);
+/* Whether the node has a lock or claim whose release has not committed yet. A node that stops
+ * should wait for that, or they stay taken until their leases run out. Never suspends. */
+bool sql_advisory_any_held(const struct sql_server *server);
 
 /* SQL_ASK_TO_LOCK (sql_object.h). Suspends. */
 enum status sql_advisory_ask(struct sql_session *session, const struct sql_datum *args,

@@ -12,6 +12,9 @@ const struct txn *sql_locks_row_waiter(const struct sql_context *context);
 /* Describes the locks that the session holds and awaits, for the session list, in `arena`. Never
  * suspends. */
 Cairn__SessionLocks *sql_locks_describe(const struct sql_session *session, struct arena *arena);
+/* Whether the session is changing the schema, so that a deadlock should fail another waiter. Always
+ * false below feature level 10. Never suspends. */
+bool sql_locks_is_migration(const struct sql_session *session);
 /* Call while the session waits for an advisory lock. Fails with 40P01 if the session is chosen as
  * the victim of a deadlock. Suspends. */
 enum status sql_locks_check_deadlock(struct sql_session *session,

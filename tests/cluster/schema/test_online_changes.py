@@ -51,6 +51,12 @@ def compatible_changes_neither_await_nor_fail_a_writer():
             "b: begin; set local role guest; insert into log values (1); savepoint s",
             "a: revoke insert on log from guest -> REVOKE", "b: insert into log values (2) -> 42501",
             "b: rollback to s; commit -> COMMIT", "b: select n from log -> 1"])
+        trigger = ("create or replace function f() returns trigger language plpgsql "
+                   "as 'begin new.v = {}; return new; end'")
+        play(cluster, sessions, "so does an update of the row that the previous statement locked", [
+            f"a: {trigger.format(1)}; create trigger f before update on t for each row execute function f()",
+            "b: begin; select from t where id = 1 for update", f"a: {trigger.format(2)}",
+            "b: update t set v = 0 where id = 1 returning v -> 2", "b: commit -> COMMIT"])
         play(cluster, sessions, "passing a fence does not keep a stale descriptor in the cache", [
             "b: begin; insert into t values (4, 40)", "a: alter table t add w int default 7",
             "b: commit -> COMMIT", "b: select * from t where id = 4 -> 4|40|7"])
@@ -118,6 +124,54 @@ def a_job_that_is_cancelled_while_it_waits_stays_undone():
             equal("taken back", sessions.observer.query("show jobs").rows[-1][3])
         equal("t_pkey", answer(sessions.observer, "select indexname from pg_indexes where tablename = 't'"))
         equal(0, *cluster.cairn("check"))
+
+
+@test
+def a_job_that_has_timed_out_answers_before_its_undo_gets_the_lock():
+    with Cluster(nodes=2) as cluster:
+        sessions = Sessions(cluster.nodes)
+        cancel = f"c: select pg_cancel_backend({sessions.connections['a'].pid})"
+        for change, timeout, ending in (
+                ("alter table t add constraint k check (v < 100)", "1s", ["a -> 55P03"]),
+                ("create index if not exists k on t (v)", "0", [cancel, "a -> 57014"])):
+            sessions.observer.query(TABLES)
+            for line in (f"a: set lock_timeout = '{timeout}'", "b: begin; update t set v = 11 where id = 1",
+                         f"a: {change} -> waits", "b: lock t in exclusive mode", *ending):
+                sessions.step(line)
+            equal("running", sessions.observer.query("show jobs").rows[-1][3], change)
+            for line in "a: reset lock_timeout", f"a: {change} -> waits", "b: commit -> COMMIT", "a -> succeeds":
+                sessions.step(line)
+            equal(["taken back", "done"], [job[3] for job in sessions.observer.query("show jobs").rows[-2:]], change)
+        equal(0, *cluster.cairn("check"))
+
+
+@slow
+def another_node_undoes_a_job_whose_failure_was_reported():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        sessions.observer.query(TABLES)
+        for line in ("a: set lock_timeout = '1s'", "b: begin; update t set v = 11 where id = 1",
+                     "a: alter table t add check (v < 100) -> waits", "b: lock t in exclusive mode", "a -> 55P03"):
+            sessions.step(line)
+        cluster[1].kill()
+        answer(sessions.connections["b"], "rollback")
+        with cluster[3].connect() as sql:
+            until("the job ends", lambda: sql.query("show jobs").rows[-1][3] != "running", 90 * SLOW, 0.2)
+            equal("INSERT 0 1", answer(sql, "insert into t values (4, 400)"))
+
+
+@test
+def the_victim_of_a_deadlock_is_not_the_migration():
+    with Cluster(nodes=2) as cluster:
+        sessions = Sessions(cluster.nodes)
+        play(cluster, sessions, "table locks", [
+            "a: begin; alter table log add m int", "b: begin; update t set v = 0",
+            "b: insert into log values (1) -> waits", "a: create table child (id int references t) -> CREATE TABLE",
+            "b -> 40P01", "a: commit -> COMMIT"])
+        play(cluster, sessions, "advisory locks on one node", [
+            "a: begin; create table u (n int); select pg_advisory_xact_lock(1)",
+            "c: begin; select pg_advisory_xact_lock(2)", "c: select pg_advisory_xact_lock(1) -> waits",
+            "a: select pg_advisory_xact_lock(2) -> succeeds", "c -> 40P01", "a: commit -> COMMIT"])
 
 
 @test
