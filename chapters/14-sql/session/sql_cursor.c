@@ -8,9 +8,9 @@
 #include "sql_access.h"
 #include "sql_custom_plan.h"
 #include "sql_history.h"
+#include "sql_locking_query.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
-#include "sql_read_ahead.h"
 #include "sql_run.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
@@ -196,6 +196,7 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
     if (bound->effects != SQL_EFFECTS_NONE || sql_query_locks_rows(bound)) /* left to FETCH */
         return sql_statement_take_snapshot(&session->context, portal->run, error);
     TRY(sql_run_look(portal->run, error));
+    TRY(sql_statement_check(&session->context, error)); /* a FETCH cannot be repeated */
     sql_run_suspend(portal->run);
     return STATUS_OK;
 }

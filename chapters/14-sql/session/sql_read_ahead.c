@@ -1,8 +1,8 @@
 /* sql_read_ahead.c - see the header. */
 #include "sql_read_ahead.h"
 
-#include "sql_ast_access.h"
 #include "sql_binder.h"
+#include "sql_locking_query.h"
 
 /* Not if it has side effects: a local setting must last until its rows are printed. */
 static bool only_locks(const struct sql_context *context,
@@ -11,13 +11,6 @@ static bool only_locks(const struct sql_context *context,
     return bound->kind == AST_SELECT && bound->select->lock_count > 0 &&
            bound->effects == SQL_EFFECTS_NONE && request->max_rows == 0 &&
            sql_is_alone(context, request->last);
-}
-
-/* A query needs UPDATE on a table only to lock its rows. */
-bool sql_query_locks_rows(const struct bound_statement *bound) {
-    for (uint32_t i = 0; i < bound->access_count; i++)
-        if (bound->accesses[i].privileges & SQL_PRIVILEGE_UPDATE) return true;
-    return false;
 }
 
 enum status sql_read_ahead(struct sql_context *context, const struct sql_execution_request *request,

@@ -13,9 +13,6 @@
 
 #include "sql_run.h"
 
-/* Has the query, or one of its subqueries or views, a locking clause? */
-bool sql_query_locks_rows(const struct bound_statement *bound);
-
 /* Call before the run's first row is fetched; may suspend, and fails as the query does. Sets
  * *commits_first if all rows are kept, and a commit that is due should precede them. */
 enum status sql_read_ahead(struct sql_context *context, const struct sql_execution_request *request,
