@@ -123,6 +123,12 @@ enum status sql_command_show_tables(struct sql_command *command) {
     return give_texts(command, &rows);
 }
 
+/* The message may quote a row, so a role that only monitors others sees just the code. */
+static const char *job_error(struct sql_command *command, const JobDescriptor *job, uint32_t role) {
+    if (sql_roles_include(sql_roles_current(&command->session->context), role)) return job->message;
+    return arena_printf(command->arena, "SQLSTATE %s", job->sqlstate);
+}
+
 enum status sql_command_show_jobs(struct sql_command *command) {
     struct sql_session *session = command->session;
     struct text_rows rows = rows_of(command);
@@ -142,7 +148,7 @@ enum status sql_command_show_jobs(struct sql_command *command) {
         row[2] = arena_printf(command->arena, "%" PRIu64, jobs[i]->rows + jobs[i]->run_entries);
         row[3] = !jobs[i]->finished ? "running" : failed ? "taken back" : "done";
         row[4] = arena_printf(command->arena, "%" PRIu64, jobs[i]->node_id);
-        row[5] = failed ? jobs[i]->message : NULL;
+        row[5] = failed ? job_error(command, jobs[i], role) : NULL;
     }
     return give_texts(command, &rows);
 }
