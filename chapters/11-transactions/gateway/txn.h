@@ -148,9 +148,9 @@ enum status txn_put_absent(struct txn *txn, struct slice key, struct slice value
 /* OK: committed, durable, seen by every later transaction. Otherwise nothing was written, and the
  * transaction is dead: CONFLICT: retry from the beginning. EXISTS: txn_failed_key has the key of a
  * txn_put_absent. UNKNOWN_OUTCOME (SQLSTATE 40003): it may have been committed, or may be yet; the
- * leader could not be asked in time. A transaction that wrote nothing commits without a round trip.
- * DEADLINE, CANCELLED and the like mean, as everywhere, that nothing was written: a commit under
- * way is not cancelled any more. */
+ * leader could not be asked in time. A transaction that wrote nothing needs a round trip only to
+ * confirm its row locks. DEADLINE, CANCELLED and the like mean, as everywhere, that nothing was
+ * written: a commit under way is not cancelled any more. */
 enum status txn_commit(struct txn *txn, struct error *error) MUST_CHECK;
 /* Never suspends: locks are released behind its back. */
 void txn_rollback(struct txn *txn);

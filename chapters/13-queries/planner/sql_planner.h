@@ -1,9 +1,9 @@
 /* sql_planner.h - from a bound statement to a physical plan.
  *
  * By rules: conditions sink to the relation they speak of; equalities and ranges on a prefix of the
- * primary key become the scan's bounds; equalities between relations become hash joins, in an order
- * chosen greedily by estimated sizes; the key's order replaces sorts; LIMIT reaches down to what
- * can stop early. What is a choice by cost is in sql_planner_cost.c. No I/O. */
+ * primary key become the scan's bounds; equalities between relations become hash joins; the key's
+ * order replaces sorts; LIMIT reaches down to what can stop early. By cost: sql_planner_order.c
+ * compares several join orders, and sql_planner_cost.c makes the other choices. No I/O. */
 #ifndef CAIRN_SQL_PLANNER_H
 #define CAIRN_SQL_PLANNER_H
 
