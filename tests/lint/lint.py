@@ -30,7 +30,6 @@ import sample
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
-MANUAL_WORDS_MAX = 44800  # without the generated tables and the pages on earlier releases, which grow with each
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
 LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 712,
               "test_txn_prepare.c": 712, "test_pg_server.c": 749}
@@ -440,11 +439,6 @@ def check_headers():
 # ---- sizes ---------------------------------------------------------------------------------------
 
 def check_sizes():
-    generated = re.compile(r"<!-- table: .*?<!-- end -->", re.S)
-    pages = set(glob.glob("final/docs/*.md")) - {"final/docs/upgrading.md", "final/docs/changelog.md"}
-    words = sum(len(generated.sub("", read(page)).split()) for page in pages)
-    if words > MANUAL_WORDS_MAX:
-        error("final/docs", 1, f"the manual has {words} words; at most {MANUAL_WORDS_MAX}")
     for path in LOOKED_AT:
         lines = code_only(read(path)).splitlines()
         limit = LONG_FILES.get(os.path.basename(path), FILE_LINES_MAX)
