@@ -23,11 +23,12 @@ warmup:
 
 ## learn | make start CH=01 | copy a chapter's exercise to exercises/01-wal/src/, where you edit it
 ## learn | make start STAGE=3 STEP=2 | type a project step's given code into your files, and leave its exercises open
-## learn | make grade CH=01 | run the chapter's tests on your files (LESSON=2 or TEST=name: only those)
+## learn | make grade CH=01 | run the chapter's tests on your files (TEST=name: only that test)
+## learn | make grade LESSON=1.2 | the same for one lesson; a command that has LESSON= needs no CH=
 ## learn | make grade CH=02 STACK=1 | the same, on top of your own solutions of the earlier chapters
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)
-## learn | make hint CH=01 LESSON=2 | show the next hint
-## learn | make solution CH=01 LESSON=2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
+## learn | make hint LESSON=1.2 | show the next hint
+## learn | make solution LESSON=1.2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
 ## learn | make progress | show where you are in the course (ALL=1: also optional lessons, labs, the project and challenges)
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
@@ -38,7 +39,7 @@ warmup:
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7; TEST=name; JSON=1)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
-## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md; TRANSCRIPTS=0: run nothing)
+## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=1.2, PAGE=README.md; TRANSCRIPTS=0: run nothing)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
 ## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
 EXERCISES := start grade hint solution progress reset update debug hunt timeline exam lab

@@ -24,8 +24,8 @@ challenge:
 	@$(TOOL)/challenge.py $(call given_arguments,NAME STAGE SRC TEST SEED ROUNDS MISTAKE JSON)
 
 ## teach | make handout | export the project without its solutions (DIR=)
-## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; CH=: chapters; POINTS=, WEIGHTS=, SEED=, DIR=)
-class_arguments = $(call given_arguments,STAGE NAME CH POINTS WEIGHTS SEED DIR)
+## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; LESSON=4.1,4.2: lessons; POINTS=, WEIGHTS=, SEED=, DIR=)
+class_arguments = $(call given_arguments,STAGE NAME LESSON CH POINTS WEIGHTS SEED DIR)
 handout:
 	@$(TOOL)/handout.py $(class_arguments)
 autograder:

@@ -8,6 +8,7 @@ import sys
 import zipfile
 from pathlib import Path
 
+import selection
 from autograder import EXERCISES, SOURCES, TIME_LIMIT_S, Grading, Json, start_grading
 from challenge_files import find_challenge, solved, write_sources
 from chapter import BUILD, Chapter, Trouble
@@ -30,27 +31,24 @@ def listed(options: Options, name: str) -> list[str]:
     return list(dict.fromkeys(options.get(name, "").replace(",", " ").split()))
 
 
-def lessons_of(words: list[str]) -> dict[str, list[int]]:
-    """`05.3` is one lesson. `05` is the lessons from 1 on that release 0.9 had, so that new ones change no points."""
-    lessons: dict[str, list[int]] = {}
-    for word in words:
-        name, dot, lesson = word.partition(".")
-        chapter = Chapter(name)
-        if dot and lesson not in map(str, chapter.steps):
-            raise Trouble(f"CH={word}: this chapter has {chapter.in_words(*chapter.steps)}.")
-        whole = [step for step in chapter.steps if step > 0 and chapter.release_of(step) <= (0, 9)]
-        chosen = [int(lesson)] if dot else whole
-        lessons[chapter.name] = sorted({*lessons.get(chapter.name, []), *chosen})
-    return lessons
+def lessons_of(options: Options) -> dict[str, list[str]]:
+    """The steps that LESSON= names, by chapter. Releases up to 0.13 took CH=04.3, which looks like today's lesson 4.3."""
+    if "CH" in options:
+        chapters = (word.partition(".")[0] for word in listed(options, "CH"))
+        raise selection.refusal("The autograder takes LESSON= in place of CH=, and the numbers have changed", *chapters)
+    lessons: dict[str, list[str]] = {}
+    for chapter, step in map(selection.lesson_named, listed(options, "LESSON")):
+        lessons[chapter.name] = chapter.in_order([*lessons.get(chapter.name, []), step])
+    return dict(sorted(lessons.items()))
 
 
 def read_settings(options: Options) -> Json:
     """The stages have no weights yet."""
     stages = [number("STAGE", word, 1, len(STAGES)) for word in listed(options, "STAGE")]
     challenges = [find_challenge(name) for name in listed(options, "NAME")]
-    chapters = lessons_of(listed(options, "CH"))
+    chapters = lessons_of(options)
     if not stages and not challenges and not chapters:
-        raise Trouble("Name the stages, challenges or chapters to grade: make autograder STAGE=1,2 NAME=group-commit")
+        raise Trouble("Name the stages, challenges or lessons to grade: make autograder STAGE=1,2 NAME=group-commit")
     needed = {*stages, *(challenge.stage for challenge in challenges)}
     if max(needed, default=0) == STAGE_WITHOUT_RESTARTS and len(needed) > 1:
         raise Trouble("Grade stage 3 alone, or with stage 4. A correct program of stage 3 keeps nothing on disk, so it "

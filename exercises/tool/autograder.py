@@ -119,17 +119,17 @@ class Grading:
         return {**entry(f"Challenge: {name}", self.points, SHARE_BY_TARGETS_MET[met], output),
                 "leaderboard": {"name": f"{name} ({unit})", "value": figure, "order": "asc"}}
 
-    def lessons(self, chapter: Chapter, lessons: list[int]) -> list[Json]:
+    def lessons(self, chapter: Chapter, lessons: list[str]) -> list[Json]:
         """A lesson counts only if all its tests pass, since an empty function may pass some."""
         entries = []
         for lesson, points in zip(lessons, divide(self.points, [1] * len(lessons))):
-            options = [f"CH={chapter.number}", f"LESSON={lesson}", f"SEED={self.seeds}"]
+            options = [chapter.option(lesson), f"SEED={self.seeds}"]
             report = run_grader("", "grade", *options, seconds=self.next_seconds())
             tests = report.get("tests", [])
             failures = [f"FAIL {test['name']}\n{test['failure']['message']}" for test in tests if not test["passed"]]
             verdict = report["error"] or f"{len(tests) - len(failures)} of {len(tests)} tests passed."
             verdict += "".join(f"\nwarning: {warning}" for warning in report.get("warnings", []))
-            entries.append(entry(f"Lesson {chapter.number}.{lesson}", points, bool(report.get("passed")),
+            entries.append(entry(f"Lesson {chapter.number_of(lesson)}", points, bool(report.get("passed")),
                                  "\n\n".join([f"{verdict}\nagain: make grade {' '.join(options)}", *failures])))
         return entries
 

@@ -31,7 +31,7 @@ from pages import Page, lessons_of
 WORDS_A_MINUTE = (230, 150)
 LINES_READ_A_MINUTE = (20, 8)
 MINUTES_A_LINE_WRITTEN = (1, 3)
-TEST = re.compile(r'^[ \t]*(?:SQL_|OPERATOR_|ETCD_|PROPERTY_|EXHAUSTIVE_|RANDOM_)?TEST\((?:"([0-9.]+)"|(\w+)),\s*\w+,\s*([\w#]+)[,)]', re.M)
+TEST = re.compile(r'^[ \t]*(?:SQL_|OPERATOR_|ETCD_|PROPERTY_|EXHAUSTIVE_|RANDOM_)?TEST\(\s*(?:"([\w.-]+)"|(\w+)),\s*\w+,\s*([\w#]+)[,)]', re.M)
 MACRO = re.compile(r"^#define (\w+)\(invariant, name\)((?:.*\\\n)*.*)", re.M)
 
 
@@ -72,7 +72,7 @@ def minutes_reading(page):
 
 
 def lines_to_write(page):
-    return sum(lines_of(page.chapter, page.lesson).values()) if holes_of(page.chapter) else 0
+    return sum(lines_of(page.chapter, page.step).values()) if holes_of(page.chapter) else 0
 
 
 def times(page):
@@ -107,7 +107,7 @@ def block_time(page, _):
     reading, writing, lines = times(page)
     text = [f"Reading: {reading}." + (f" Writing: {writing}, {lines} lines." if writing else " Nothing to write.")]
     chapter = Chapter(page.chapter) if writing else None
-    lower = chapter and chapter.needs(page.lesson)
+    lower = chapter and chapter.needs(page.step)
     if lower:
         text += ["", f"Solve {chapter.in_words(*lower)} first. To start here instead, run `make start "
                  f"CH={chapter.number}` and take the reference's code with `{chapter.skip_command(lower)}`."]
@@ -116,17 +116,19 @@ def block_time(page, _):
 
 def block_holes(page, _):
     needs_lesson(page)
-    lines = lines_of(page.chapter, page.lesson)
+    lines = lines_of(page.chapter, page.step)
     rows = [(f"`{hole.file}`", f"`{hole.function}`", hole.task, str(lines[hole.file, hole.function]))
-            for hole in holes_of(page.chapter) if hole.step == page.lesson]
+            for hole in holes_of(page.chapter) if hole.step == page.step]
     demos = [f"`{file}`" for file in dict.fromkeys(file for file, _ in lines) if "/demo/" in Chapter(page.chapter).path(file)]
     note = ["", f"The finished database does not use the files in `demo/`: {', '.join(demos)}."] if demos else []
-    return table(("file", "function", "task", "lines"), rows) + note
+    chapter = Chapter(page.chapter)
+    folder = f"Write these in `{chapter.exercise}/src/`, which `make start CH={chapter.number}` creates:"
+    return [folder, "", *table(("file", "function", "task", "lines"), rows), *note]
 
 
 def steps_named(texts):
-    """The steps that have a name: #define LSM_STEP "5"; a later text has the last word."""
-    return dict(pair for text in texts for pair in re.findall(r'^ *#define (\w+) "([0-9.]+)"', text, re.M))
+    """The steps that have a name: #define LSM_STEP "compaction"; a later text has the last word."""
+    return dict(pair for text in texts for pair in re.findall(r'^ *#define (\w+_STEP) "([\w.-]+)"', text, re.M))
 
 
 def macros_of(texts, steps):
@@ -150,19 +152,19 @@ def tests_in(path):
     for macro, tests in macros_of(texts, steps).items():
         for match in re.finditer(rf"^{macro}\(\w+,\s*(\w+)\)", text, re.M):
             found += [(match.start(), step, pattern.replace("##name", match.group(1))) for step, pattern in tests]
-    return [(int(step.split(".")[0]), name) for _, step, name in sorted(found, key=lambda test: test[0]) if step]
+    return [(step.split(".")[0], name) for _, step, name in sorted(found, key=lambda test: test[0]) if step]
 
 
 def block_tests(page, _):
     needs_lesson(page)
     lines = []
     for path in sorted(glob.glob(f"tests/{page.chapter}/test_*.c")):
-        names = [name for step, name in tests_in(path) if step == page.lesson]
+        names = [name for step, name in tests_in(path) if step == page.step]
         if names:
             lines += ([""] if lines else []) + [f"`{os.path.basename(path)[:-2]}`", ""]
             lines += ["- " + descriptions.of_test(page.chapter, name) for name in names]
     if not lines:
-        raise Trouble(f"no TEST of tests/{page.chapter} belongs to step {page.lesson}")
+        raise Trouble(f"no TEST of tests/{page.chapter} belongs to step {page.step}")
     return fold("What the tests check", lines)
 
 
@@ -183,7 +185,7 @@ def block_lessons(page, _):
     for lesson in lessons:
         to_read, to_write, _ = times(lesson)
         if lesson not in optional:
-            rows.append((numbered_link(lesson, page), to_read, to_write or "nothing"))
+            rows.append((link_to(lesson, page), to_read, to_write or "nothing"))
     lines = table(("lesson", "reading", "writing"), rows)
     if optional:
         lines += ["", *fold("Optional lessons", [f"- {link_to(lesson, page)}" for lesson in optional])]
@@ -198,24 +200,9 @@ def link_to(target, page, words=None):
     return f"[{words or title_of(target)}]({os.path.relpath(target.path, os.path.dirname(page.path))})"
 
 
-def bare_title(lesson):
-    """Without the number that commands use."""
-    title = title_of(lesson).partition(": ")[2]
-    return title[:1].upper() + title[1:]
-
-
-def numbered_link(lesson, page):
-    """A required lesson goes by its place in the course. An optional one has only its number."""
-    required = route.lessons()
-    if lesson.path not in required:
-        return link_to(lesson, page)
-    return f"{required.index(lesson.path) + 1}\\. {link_to(lesson, page, bare_title(lesson))}"
-
-
 def block_sources(page, _):
-    lessons = {lesson.lesson: lesson for lesson in lessons_of(page.chapter)}
     files = source_list.by_lesson(page)
-    rows = [(numbered_link(lessons[lesson], page), ", ".join(source_list.link(*file) for file in its_files))
+    rows = [(link_to(Page(lesson.page), page), ", ".join(source_list.link(*file) for file in its_files))
             for lesson, its_files in files.items()]
     total = sum(count for its_files in files.values() for _, count in its_files)
     return [f"These files are worth reading whole, in this order: about {total:,} lines. They contain the solutions, "
@@ -223,7 +210,7 @@ def block_sources(page, _):
 
 
 def block_route(guide, _):
-    """The required lessons by their place, with the hours that they take up to the end of each chapter."""
+    """The required lessons, with the hours that they take up to the end of each chapter."""
     rows, so_far = [], [0, 0]
     for number in ROUTE:
         pages = [Page(stop.path) for stop in route.stops().values() if stop.chapter == number and not stop.is_optional]
@@ -232,7 +219,7 @@ def block_route(guide, _):
             written = lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        links = [numbered_link(page, guide) for page in lessons]
+        links = [link_to(page, guide) for page in lessons]
         rows.append((link_to(pages[0], guide, number), "<br>".join(links) or link_to(pages[0], guide),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)
@@ -257,7 +244,7 @@ def block_opening(page, _):
 def block_place(page, _):
     """The line under a lesson's title."""
     needs_lesson(page)
-    return ["*Optional lesson*" if route.is_optional(page.path) else f"*Lesson {route.place(page.path)}*"]
+    return ["*Optional lesson*" if route.is_optional(page.path) else "*Required lesson*"]
 
 
 def in_a_row(items):
@@ -265,22 +252,14 @@ def in_a_row(items):
 
 
 def skip_notice(page):
-    """Says what "Next" skips where the numbers jump. route_check.py checks that nothing required depends on it."""
-    skipped = route.skipped_by_next(page.path)
-    lessons = [link_to(Page(stop.path), page, f"{stop.chapter}.{stop.lesson}") for stop in skipped if stop.lesson is not None]
-    chapters = [link_to(Page(stop.path), page, title_of(Page(stop.path)).partition(":")[0])
-                for stop in skipped if stop.lesson is None]
-    groups = [f"the optional {noun}{'s' if len(links) > 1 else ''} {in_a_row(links)}"
-              for noun, links in (("lesson", lessons), ("chapter", chapters)) if links]
-    if not groups:
-        return []
-    return [f"This skips {', and '.join(groups)}. No required lesson depends on {'them' if len(skipped) > 1 else 'it'}."]
+    """Says which chapters "Next" skips. route_check.py checks that nothing required depends on them."""
+    overviews = [Page(stop.path) for stop in route.skipped_by_next(page.path)]
+    links = [link_to(overview, page, title_of(overview).partition(":")[0]) for overview in overviews]
+    return [f"This skips the optional chapter{'s' if links[1:] else ''} {in_a_row(links)}."] if links else []
 
 
 def next_title(following):
-    if following.path in route.lessons():
-        return f"lesson {route.place(following.path)}, {bare_title(following)}"
-    return title_of(following)
+    return f"lesson {title_of(following)}" if following.is_lesson else title_of(following)
 
 
 def block_next(page, _):

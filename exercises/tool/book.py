@@ -17,7 +17,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import blocks
 import book_check
 import book_nav
 import book_page
@@ -124,8 +123,6 @@ def next_steps():
 
 @functools.cache
 def footer_title(page):
-    if page in route.lessons():
-        return f"Lesson {route.place(page)}: {blocks.bare_title(Page(page))}"
     return book_nav.chapter_title(title_of(page))
 
 
@@ -156,7 +153,7 @@ def with_link_to_hints(page, text):
         return text
     chapter = Chapter(lesson.chapter)
     hints = f"{chapter.exercise}/hints.md"
-    title = next(title for _, _, title in Page(hints).headings if title.startswith(f"Lesson {chapter.number}.{lesson.lesson}:"))
+    title = next(title for _, _, title in Page(hints).headings if title.startswith(f"Lesson {lesson.lesson.number}:"))
     link = f"{os.path.relpath(hints, os.path.dirname(page))}#{slug(title)}"
     return text.replace(TESTS_BLOCK, f"If you are stuck, there are [three hints]({link}).\n\n{TESTS_BLOCK}")
 

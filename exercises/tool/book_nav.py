@@ -6,8 +6,8 @@ from typing import Union
 
 import route
 from challenge_files import all_challenges
-from chapter import FINAL_LESSON
 from course_map import ROUTE
+from numbering import FINAL_LESSON
 
 # As in mkdocs.yml: a page that its section's title links to, a titled page, or a titled section.
 Entry = Union[str, dict[str, "str | list[Entry]"]]
@@ -72,7 +72,7 @@ class Navigation:
 
     def chapter(self, name: str) -> Entry:
         overview = self.take(f"chapters/{name}/README.md")
-        entries: list[Entry] = [*overview, *map(self.lesson, self.take(rf"chapters/{name}/\d[^/]*")),
+        entries: list[Entry] = [*overview, *map(self.lesson, self.take(rf"chapters/{name}/\w-[^/]*")),
                                 *self.titled(f"chapters/{name}/[^/]*"),
                                 *self.titled(f"exercises/{name}/README.md", "Exercise"),
                                 *self.titled(f"exercises/{name}/hints.md", "Hints")]

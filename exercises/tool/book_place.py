@@ -29,10 +29,11 @@ def locate(page: str, sections: list[str]) -> tuple[list[str], Subject | None]:
         return [PARTS[2], subject.name, sections[-1]], subject
     if sections[0] == "Manual":
         return ["The finished database", *sections], None
-    if match := re.match(r"(?:chapters/|exercises/)?(\d\d-[^/]+|final)/(\d+-)?", page):
+    if match := re.match(r"(?:chapters/|exercises/)?(\d\d-[^/]+|final)/", page):
         subject = subject_of_chapter(match[1])
         title = "The last chapter" if match[1] == "final" else f"Chapter {match[1][:2]}"
-        lesson = f", lesson {match[1][:2]}.{match[2][:-1]}" if match[2] else ""
+        stop = route.stops().get(page)
+        lesson = f", lesson {stop.lesson.number}" if stop and stop.lesson else ""
         if route.is_optional(page):
             lesson += " (optional)"
         return [PARTS[0], subject.name, link(page, f"{source_of(match[1])}/index.html", title) + lesson], subject

@@ -15,7 +15,7 @@ UNSEARCHED = re.compile(r'<a class="headerlink".*?</a>|<p class="crumb">.*?</p>|
 ROW = re.compile(r"<tr>\s*<td[^>]*>(.*?)</td>.*?</tr>", re.S)
 IDENTIFIER = re.compile(r"--[\w-]+|\w+_\w+|[0-9A-Z]{5}")  # a flag, a setting or function, or a SQLSTATE
 GLOSSARY = "chapters/glossary.md"
-KINDS = {"solution": r"/solutions/|/hints\.md$", "lesson": r"^chapters/[^/]+/\d+-|/walkthrough/\d",
+KINDS = {"solution": r"/solutions/|/hints\.md$", "lesson": r"^chapters/[^/]+/\w-|/walkthrough/\d",
          "manual": r"^final/docs/"}
 
 

@@ -21,7 +21,7 @@ def histories_of(name: str, parts: list[paper.Part], again: str) -> dict[str, An
 def test_result(test: grading.Test) -> dict[str, Any]:
     if test.hung and not test.skipped:
         test.run_patiently()
-    return {name: value for name, value in grade_json.result_of(test).items() if name != "step"}
+    return grade_json.result_of(test)
 
 
 def result_of(part: paper.Part) -> dict[str, Any]:

@@ -48,7 +48,7 @@ EVENTS_MAX = 20  # so many can be followed
 LATER_SEARCHES, LATER_SEEDS = 2, 4000  # a mistake may do harm only under the faults of a later lesson
 REPLAY_LIMIT_MS, REPLAY_EVENTS_MAX = 10000, 90
 RECORDED = ("04", "05", "11")  # chapters whose fixtures use tests/harness/event_log.h
-TIMELINE_STEP = 7  # of Raft: in its histories anything may happen but a change of members
+TIMELINE_STEP = "snapshots"  # of Raft: in its histories anything may happen but a change of members
 WORD_MAX = 16  # letters beside a dot
 LETTER, WORD_GAP = 7.3, 10  # words are set in a monospace font, so that their width is known
 ROOMY_LANES_MAX, NARROW_LANE = 6, 44
@@ -354,7 +354,7 @@ def completed(chapter, step, sources):
     for name, path in paths.items():
         text = read(sources[name])
         holes = [hole for hole in all_holes(chapter) if hole.file == name and (function := cfile.functions(text).get(hole.function))
-                 and (hole.step > step or 'TODO("' in function.text)]
+                 and (hole.step in chapter.steps_after(step) or 'TODO("' in function.text)]
         write(path, learner.with_solutions(chapter, name, text, holes))
     return paths
 
@@ -364,7 +364,8 @@ def search(shown, red, sources):
     chapter, suite = shown.chapter, suite_of(shown.chapter)
     if not suite or chapter.is_plain(shown.step):  # the histories do not run through a plain module
         return None
-    later = sorted({test.step for test in grading.tests_of(chapter, suites=[suite]) if test.step > shown.step})
+    later = [step for step in chapter.steps_after(shown.step)
+             if any(test.step == step for test in grading.tests_of(chapter, suites=[suite]))]
     own = [shown.step, *(test.step for test in red if test.suite == suite and not test.todo)]
     try:
         files = completed(chapter, shown.step, sources)
@@ -407,7 +408,7 @@ def of_failure(shown, red, sources):
         return []
     invariants = [("Invariants", chapter.path("raft.h"))] if chapter.number == "04" else []
     path = save(film, f"{WORK}/films/{chapter.name}.html",
-                [("Read", chapter.lesson(shown.step)), *invariants, ("A hint", f"make hint CH={chapter.number} LESSON={shown.step}")])
+                [("Read", chapter.lesson(shown.step)), *invariants, ("A hint", f"make hint {chapter.option(shown.step)}")])
     return ["", f"a film of it, {film.size}: {film.end['says']}", f"  open  {path}"]
 
 

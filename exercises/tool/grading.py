@@ -10,9 +10,11 @@ import time
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
+import cut
 import descriptions
 import header_choice
 import layout
+import old_numbers
 from chapter import BUILD, DEBUGGER, LEARNERS, ROOT, read, write
 from overlay import CORES, plain_environment
 
@@ -65,11 +67,12 @@ Unwritten = namedtuple("Unwritten", "step function task")
 
 class Test:
     def __init__(self, chapter, suite, program, fields):
-        step, invariant, self.place, self.name, *kind = fields
+        tag, invariant, self.place, self.name, *kind = fields
         self.random = kind == ["random"]
         self.chapter, self.suite, self.program = chapter, suite, program
-        self.order = [int(part) for part in step.split(".")]  # "2.3": the third function of step 2
-        self.step, self.invariant = self.order[0], int(invariant)
+        self.step, _, needed = tag.partition(".")  # outside the graded suites, it is the number of a group of tests
+        self.needed = int(needed or 0)  # "reads.3": the first three functions of that step; 0 if the tag does not say
+        self.invariant = int(invariant)
         self.passed, self.output = False, ""
         self.skipped = False  # because others hung
         self.late = False  # it failed near its time limit, perhaps because it had waited for too long
@@ -183,8 +186,8 @@ class Test:
     @property
     def todo(self):
         """The function that is not written yet, if that is why."""
-        match = re.match(r"TODO step (\d+), (\w+): (.*)", self.verdict)
-        return match and Unwritten(int(match[1]), match[2], match[3])
+        match = re.match(r"TODO step ([\w-]+), (\w+): (.*)", self.verdict)
+        return match and Unwritten(old_numbers.name_of(self.chapter.number, match[1]), match[2], match[3])
 
     @property
     def printed(self):
@@ -381,7 +384,7 @@ def tests_of(chapter, programs=None, suites=None):
         for test in found if programs else []:
             test.program = programs[number]
         tests += found
-    return sorted(tests, key=lambda test: (test.step, test.random, test.order))
+    return sorted(tests, key=lambda test: (chapter.position(test.step), test.step, test.random, test.needed))
 
 
 def run_all(tests, stop_at_red=False, workers=None, done=None, keep=False, on_hang=None):
@@ -442,10 +445,10 @@ def labelled(label, lines):
 def unwritten_before(chapter, step, red):
     """The lower steps that must still be written for this one: those whose TODO a red test has met, and those that
     the step is known to need. A test stops at its first TODO, so it names only one of them."""
-    met = {test.todo.step for test in red if test.todo and test.todo.step < step}
+    met = {test.todo.step for test in red if test.todo and test.todo.step in chapter.steps_before(step)}
     paths = [f"{chapter.learner}/{file}" for file in chapter.files]
     text = "".join(read(path) for path in paths if os.path.exists(path))
-    return sorted(met | {lower for lower in chapter.needs(step) if f'TODO("{lower}"' in text}) if met else []
+    return chapter.in_order(met | cut.steps_with_todo(chapter, text).intersection(chapter.needs(step))) if met else []
 
 
 def explain(test):
@@ -467,8 +470,10 @@ def explain(test):
     seed = f" SEED={test.seed}" if test.seed != 1 else ""
     lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.label}{seed}"])
     lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.label}{seed}"])
-    header = header_choice.to_read(chapter, test.place.split(":")[0], test.order, test.todo and test.todo.function)
-    pages = [page for page in (chapter.lesson(test.step), header) if page and os.path.exists(page)]
-    lines += labelled("read", [", ".join(pages)])
-    lines += labelled("stuck", [f"make hint CH={chapter.number} LESSON={test.step}"])
+    holes = header_choice.suspects(chapter, test.step, test.needed, test.todo and test.todo.function)
+    header = header_choice.to_read(chapter, test.place.split(":")[0], holes)
+    lines += labelled("your code", [f"{chapter.learner}/{file}" for file in dict.fromkeys(hole.file for hole in holes)])
+    lines += labelled("read", [chapter.lesson(test.step)])
+    lines += labelled("the contract", [f"{header} (only the header: its folder has the solutions)"] if header else [])
+    lines += labelled("stuck", [f"make hint {chapter.option(test.step)}"])
     return lines

@@ -40,16 +40,14 @@ def of_function(chapter: Chapter, suite: str, hole: Hole) -> str | None:
     return next(declaring, None) or of_suite(chapter, suite, [hole]) or next(iter(headers), None)
 
 
-def suspects(chapter: Chapter, order: list[int], unwritten: str | None) -> list[Hole]:
-    """The function that is not written yet, or the one that the test's step names, or else all of that step."""
-    step, *place = order
+def suspects(chapter: Chapter, step: str, needed: int, unwritten: str | None) -> list[Hole]:
+    """The function that is not written yet, or the one that the test's tag names, or else all of that step."""
     of_step = [hole for hole in chapter.holes if hole.step == step]
-    named = of_step[place[0] - 1:place[0]] if place else []
+    named = of_step[needed - 1:needed] if needed else []
     return [hole for hole in chapter.holes if hole.function == unwritten] or named or of_step
 
 
-def to_read(chapter: Chapter, suite: str, order: list[int], unwritten: str | None = None) -> str | None:
+def to_read(chapter: Chapter, suite: str, holes: list[Hole]) -> str | None:
     """None if several functions may be at fault, and no header concerns most of them."""
-    holes = suspects(chapter, order, unwritten)
     own = {of_function(chapter, suite, hole) for hole in holes}
     return own.pop() if len(own) == 1 else of_suite(chapter, suite, holes)

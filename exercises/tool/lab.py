@@ -68,7 +68,7 @@ def tests_on(lab: Lab, tag: str, sources: dict[str, dict[str, str]]) -> list[Lab
 def reference_costs(lab: Lab) -> list[tuple[str, ...]]:
     """The reference's range directory is built on the memtable, so that is instrumented too."""
     sources = {each.chapter: {each.file: layout.resolve(source_of(each.chapter), each.file)} for each in (LABS[0], lab)}
-    tests = [test for test in tests_on(lab, "reference", sources) if test.step == len(lab.groups())]
+    tests = [test for test in tests_on(lab, "reference", sources) if int(test.step) == len(lab.groups())]
     red = exam.first_red(tests)
     if red:
         raise Trouble("\n".join([f"the reference fails: {red.sentence}", *exam.why_red(red)]))
@@ -120,7 +120,7 @@ def grade(lab: Lab, name: str | None = None) -> bool:
     groups = lab.groups()
     for number, title in enumerate(groups, 1):
         heading = f"group {number} of {len(groups)}, {title}"
-        red = exam.first_red([test for test in tests if test.step == number])
+        red = exam.first_red([test for test in tests if int(test.step) == number])
         if red:
             lab.record(digest, number - 1)
             report_red(lab, heading, red)

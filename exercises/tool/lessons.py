@@ -1,4 +1,4 @@
-"""`make lessons [CH=01] [LESSON=2] [PAGE=README.md] [TRANSCRIPTS=0]` fills in what pages quote; `check` is what
+"""`make lessons [CH=01] [LESSON=1.2] [PAGE=README.md] [TRANSCRIPTS=0]` fills in what pages quote; `check` is what
 tests/lessons/run asks, and writes nothing."""
 import os
 import re
@@ -18,6 +18,7 @@ import transcripts
 import verdicts
 from chapter import BUILD, MAKE, Chapter, Trouble, named, names, with_holes, write
 from overlay import plain_environment
+from numbering import with_chapters
 from pages import Complaint, Page, all_pages, lessons_of, solutions_of, tracked_files
 from terminal import MORE, SHELL
 
@@ -35,7 +36,7 @@ def commands_of(page):
 
 def reach(page):
     """The chapters that a page's transcripts use, and whether they may use anything else."""
-    commands = commands_of(page)
+    commands = with_chapters(commands_of(page))
     used = [name for name in names() if name == page.chapter or re.search(rf"CH={name[:2]}|\b{name[:2]}-[a-z*]", commands)]
     return used + ["final"] * ("CH=final" in commands), page.chapter in (None, "final") or FAR.search(commands) is not None \
         or "solved=course" in page.text
@@ -177,7 +178,7 @@ def check_transcripts(path, files, kept):
     return result
 
 
-def pages_of(chapter, lesson, page):
+def pages_of(chapter, steps, page):
     """Paths that CH=, LESSON= and PAGE= pick."""
     if page:
         if page not in all_pages():
@@ -185,15 +186,11 @@ def pages_of(chapter, lesson, page):
         return [page]
     if not chapter:
         return all_pages()
+    if steps:
+        return [page.path for page in lessons_of(chapter) + solutions_of(chapter) if page.step in steps]
     if chapter == "final":
         return [path for path in all_pages() if path.startswith(("final/", "exercises/final/"))]
     name = named(chapter)
-    if lesson:
-        found = [page.path for page in lessons_of(name) + solutions_of(name)
-                 if lesson in (str(page.lesson), str(page.solution))]
-        if not found:
-            raise Trouble(f"chapter {name} has no lesson {lesson}")
-        return found
     return [path for path in all_pages() if path.startswith((f"chapters/{name}/", f"exercises/{name}/"))]
 
 
@@ -225,8 +222,8 @@ def symbol_complaints(chapters):
     return found
 
 
-def main(chapter, lesson, page, with_transcripts=True):
-    paths = pages_of(chapter, lesson, page)
+def main(chapter, steps, page, with_transcripts=True):
+    paths = pages_of(chapter, steps, page)
     if with_transcripts and any(has_transcripts(page) or page.blocks for page in map(Page, paths)):
         built(paths)
     before = {path: Page(path).text for path in paths}
@@ -241,7 +238,7 @@ def main(chapter, lesson, page, with_transcripts=True):
                 size = f"  {result.page.words} words, {blocks.excerpt_lines(result.page)} lines"
             print(f"  {'filled in' if changed else 'as it is '}  {path}{took}{size}")
         complaints += result.page.complaints
-    if with_transcripts and not lesson and not page:
+    if with_transcripts and not steps and not page:
         complaints += symbol_complaints(sorted({page.chapter for page in map(Page, paths) if page.is_lesson}))
     for complaint in complaints:
         print(complaint)

@@ -16,6 +16,7 @@ from typing import Generator
 
 import grading
 import mutations
+import selection
 from chapter import BUILD, WORK, Chapter, Trouble, with_holes, write
 from mutations import Mutation
 from overlay import CORES, Overlay, build_reference, plain_environment
@@ -64,7 +65,7 @@ def failures(tests: list[grading.Test], mutant: str, limit_ms: int) -> Generator
             line = ""
             try:
                 for line in suite.stdout:
-                    if failed := re.match(r"FAIL lesson [^:]*: (.*)", line):
+                    if failed := re.match(r"FAIL [^:]*: (.*)", line):
                         yield by_sentence[failed[1]], "did not end" in suite.stdout.readline()
             except GeneratorExit:
                 suite.terminate()
@@ -121,30 +122,30 @@ class Judge:
         return None
 
 
-def tests_of_step(chapter: Chapter, step: int) -> list[grading.Test]:
+def tests_of_step(chapter: Chapter, step: str) -> list[grading.Test]:
     """In the order in which their suites run them."""
     return [test for suite in chapter.suites for test in grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}")
             if test.step == step]
 
 
-def run_step(chapter: Chapter, step: int, candidates: list[Mutation], count: int) -> list[bool]:
+def run_step(chapter: Chapter, step: str, candidates: list[Mutation], count: int) -> list[bool]:
     """Prints a line for each mutant, and returns for each whether it was caught."""
     tag = f"mutate/{chapter.name}/{step}"
     mutants = compilable(chapter, tag, candidates, count)
     if not mutants:
-        raise Trouble(f"no mutant of {chapter.number}.{step} compiles")
+        raise Trouble(f"no mutant of {chapter.number_of(step)} compiles")
     judge = Judge(overlay_of(chapter, tag, mutants), tests_of_step(chapter, step))
     caught = []
     for mutant in sorted(mutants):
         test = judge.killer(mutant)
         detail = f"by: {test.sentence}" if test else mutant.describe(chapter.reference(mutant.file))
-        print(f"{'caught  ' if test else 'SURVIVES'} {chapter.number}.{step} {mutant.name}  {detail}", flush=True)
+        print("caught  " if test else "SURVIVES", chapter.number_of(step), f"{mutant.name}  {detail}", flush=True)
         caught.append(test is not None)
     shutil.rmtree(f"{WORK}/{tag}")
     return caught
 
 
-def candidates_of(chapter: Chapter, step: int, names: set[str]) -> list[Mutation]:
+def candidates_of(chapter: Chapter, step: str, names: set[str]) -> list[Mutation]:
     """The mutations of the step's holes; with `names`, only those that one of them selects."""
     return [mutant for hole in chapter.holes if hole.step == step
             for mutant in mutations.of_function(chapter.reference(hole.file), hole.file, hole.function)
@@ -156,9 +157,13 @@ def main(given: dict[str, str]) -> int:
     count = given.get("MUTANTS", "all" if names else "5")
     if not re.fullmatch(r"all|[1-9][0-9]*", count):
         raise Trouble(f"MUTANTS={count}: expected a positive number of mutants per step, or all")
-    chapters = [Chapter(name) for name in ([given.get("CH")] if given.keys() & {"CH", "STEP"} else with_holes())]
-    plan = {(chapter, step): candidates_of(chapter, step, names) for chapter in chapters
-            for step in ([chapter.step(given["STEP"])] if "STEP" in given else chapter.steps)}
+    if given.keys() & {"CH", "LESSON", "STEP"}:
+        chapter, only = selection.chapter_and_steps(given)
+        chapters = [chapter]
+    else:
+        chapters, only = [Chapter(name) for name in with_holes()], []
+    plan = {(chapter, step): candidates_of(chapter, step, names)
+            for chapter in chapters for step in only or chapter.steps}
     unknown = names - {name for found in plan.values() for mutant in found for name in mutant.selectors}
     if unknown:
         raise Trouble(f"NAME={min(unknown)}: no such mutant or hole in the selected steps")

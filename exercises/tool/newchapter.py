@@ -98,7 +98,7 @@ int main(int argc, char **argv) {{
 
 #include "property.h"
 
-EXHAUSTIVE_TEST("1", 1, sum_grows_by_what_is_added) {{
+EXHAUSTIVE_TEST("taking-in", 1, sum_grows_by_what_is_added) {{
     struct {name} {name};
     struct error error;
     size_t first = draw_below(11), second = draw_below(11 - first);
@@ -109,7 +109,7 @@ EXHAUSTIVE_TEST("1", 1, sum_grows_by_what_is_added) {{
     assert_int_equal(first + second, {name}.sum);
 }}
 
-TEST("1", 2, addition_beyond_the_limit_is_refused_and_changes_nothing) {{
+TEST("taking-in", 2, addition_beyond_the_limit_is_refused_and_changes_nothing) {{
     struct {name} {name};
     struct error error;
     {name}_init(&{name}, 10);
@@ -119,7 +119,7 @@ TEST("1", 2, addition_beyond_the_limit_is_refused_and_changes_nothing) {{
     assert_int_equal(4, {name}.sum);
 }}
 
-EXHAUSTIVE_TEST("2", 1, what_was_taken_may_be_added_again) {{
+EXHAUSTIVE_TEST("giving-out", 1, what_was_taken_may_be_added_again) {{
     struct {name} {name};
     struct error error;
     size_t amount = draw_below(11);
@@ -131,7 +131,7 @@ EXHAUSTIVE_TEST("2", 1, what_was_taken_may_be_added_again) {{
     assert_ok({name}_add(&{name}, amount, &error), &error);
 }}
 
-TEST("2", 2, more_than_there_is_cannot_be_taken) {{
+TEST("giving-out", 2, more_than_there_is_cannot_be_taken) {{
     struct {name} {name};
     struct error error;
     {name}_init(&{name}, 10);
@@ -143,9 +143,9 @@ TEST("2", 2, more_than_there_is_cannot_be_taken) {{
 }}
 ''',
     "exercises/{chapter}/holes": '''# step | file | function | task
-1 | {name}.c | {name}_add | refuse what would pass the limit, then add
-2 | {name}.c | {name}_take | refuse what is not there, then take
-# step 2 needs 1
+taking-in | {name}.c | {name}_add | refuse what would pass the limit, then add
+giving-out | {name}.c | {name}_take | refuse what is not there, then take
+# step giving-out needs taking-in
 ''',
     "exercises/{chapter}/README.md": '''# Exercise: {name}
 
@@ -154,12 +154,12 @@ TEST("2", 2, more_than_there_is_cannot_be_taken) {{
 
 | lesson | what you write | read first |
 |---|---|---|
-| {number}.1 | taking in | `{name}.h`, invariant 1 |
-| {number}.2 | giving out | `{name}.h`, invariant 2 |
+| {prefix}.1 | taking in | `{name}.h`, invariant 1 |
+| {prefix}.2 | giving out | `{name}.h`, invariant 2 |
 
-Stuck? `make hint CH={number} LESSON=1` shows the next of a lesson's three [hints](hints.md).
+Stuck? `make hint LESSON={prefix}.1` shows the next of a lesson's three [hints](hints.md).
 
-## Lesson {number}.1: taking in
+## Lesson {prefix}.1: taking in
 
 Questions
 
@@ -173,9 +173,9 @@ The sum may overflow, and a huge amount would look small.
 ''',
     "exercises/{chapter}/hints.md": '''# Hints
 
-Each hint gives away more than the one before. `make hint CH={number} LESSON=1` shows them one at a time.
+Each hint gives away more than the one before. `make hint LESSON={prefix}.1` shows them one at a time.
 
-## Lesson {number}.1: taking in
+## Lesson {prefix}.1: taking in
 
 <details markdown="1"><summary>Hint 1</summary>
 
@@ -197,7 +197,7 @@ Compare the amount with what is left below the limit, which never overflows. Onl
 
 </details>
 
-## Lesson {number}.2: giving out
+## Lesson {prefix}.2: giving out
 
 <details markdown="1"><summary>Hint 1</summary>
 
@@ -271,7 +271,7 @@ DIAGRAM = '''digraph "What comes in below the limit goes out again" {{
 }}
 '''
 
-LESSON = '''# Lesson {number}.{step}: {title}
+LESSON = '''# Lesson {prefix}.{step}: {title}
 
 ## The problem
 
@@ -378,7 +378,7 @@ def create(number, name):
         raise Trouble(f"chapter {number} is there: chapters/{taken[0]}")
     if layout.find(f"{name}.h"):
         raise Trouble(f"there is a header {name}.h, and the names of headers are unique: take another name")
-    words = {"chapter": f"{number}-{name}", "number": number, "name": name, "NAME": name.upper()}
+    words = {"chapter": f"{number}-{name}", "number": number, "prefix": int(number), "name": name, "NAME": name.upper()}
     files = {path.format(**words): text.format(**words) for path, text in TEMPLATES.items()}
     for step, title, function in ((1, "Taking in", "add"), (2, "Giving out", "take")):
         files[f"chapters/{number}-{name}/{step}-{title.lower().replace(' ', '-')}.md"] = \

@@ -47,7 +47,7 @@ WARNINGS = []  # the checks that could not run in this grading
 def plain_environment(**more):
     """Without what make hands down: what is started here starts afresh."""
     env = {name: value for name, value in os.environ.items()
-           if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CH", "STEP", "TEST", "MINE")}
+           if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CH", "STEP", "LESSON", "TEST", "MINE")}
     return dict(env, **more)
 
 

@@ -17,6 +17,7 @@ import cfile
 import excerpts
 import layout
 from chapter import BUILD, Trouble, read
+from numbering import lessons_in
 from overlay import build
 from pages import Complaint, lessons_of, solutions_of, reading_page
 
@@ -34,10 +35,10 @@ def path_of(chapter, name):
 def quoted(chapter, lessons=None):
     """The lowest lesson that quotes each file, itself or on the page of its solution, in the order of first mention.
     With `lessons`, only those count."""
-    found = {}
+    found, by_name = {}, {lesson.name: lesson for lesson in lessons_in(chapter)}
     for page in lessons_of(chapter) + solutions_of(chapter):
-        lesson = page.step
-        if lessons is not None and lesson not in lessons:
+        lesson = by_name.get(page.step)
+        if not lesson or lessons is not None and lesson not in lessons:
             continue
         for code in page.codes:
             try:
@@ -106,8 +107,8 @@ def check(chapter):
             if (name, other) not in allowed:
                 path = path_of(chapter, name)
                 wrong.append(Complaint(path, line_of(path, symbol),
-                                       f"{name} belongs to lesson {owned[name]} and uses {symbol} of {other}, lesson "
-                                       f"{owned[other]}: quote the header that declares it in this lesson or an earlier "
+                                       f"{name} belongs to lesson {owned[name].number} and uses {symbol} of {other}, lesson "
+                                       f"{owned[other].number}: quote the header that declares it in this lesson or an earlier "
                                        "one, or one of the files in another; or, if this is the chapter's dispatch "
                                        f"table, say in {reading_page(chapter)} "
                                        f"<!-- dispatch: {name} -> {other}: why -->", f"make lessons CH={chapter[:2]}"))

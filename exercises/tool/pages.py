@@ -8,7 +8,8 @@ import os
 import re
 import subprocess
 
-from chapter import FINAL_LESSON, read
+from chapter import read, source_of
+from numbering import FINAL_LESSON, lesson_at, lessons_in
 
 FENCE = re.compile(r"^( {0,3})(`{3,})([^`]*)$")
 COMMENT_CODE = re.compile(r"^<!-- *code: *(.*?) *-->$")
@@ -16,8 +17,8 @@ BLOCK_OPEN = re.compile(r"^<!-- *table: *(\w+) *(.*?) *-->$")
 BLOCK_CLOSE = re.compile(r"^<!-- *end *-->$")
 SETUP = re.compile(r"^<!-- *setup *-->\n\n((?:    .*\n)+)", re.M)
 HEADING = re.compile(r"^(#{1,6}) +(.*?) *#* *$")
-LESSON_FILE = re.compile(r"^chapters/([0-9][0-9]-[^/]+)/([0-9]+)-[^/]+\.md$")
-SOLUTION_FILE = re.compile(r"^(?:chapters/)?([0-9][0-9]-[^/]+|final)/solutions/([0-9]+)-[^/]+\.md$")
+LESSON_FILE = re.compile(r"chapters/[0-9][0-9]-[^/]+/[^/]+")
+SOLUTION_FILE = re.compile(r"(?:chapters/[0-9][0-9]-[^/]+|final)/solutions/[^/]+")
 
 
 class Complaint:
@@ -65,16 +66,12 @@ class Page:
             and re.match(r"[0-9][0-9]-", parts[1]) else None
         self.fences, self.codes, self.blocks, self.headings, self.complaints = [], [], [], [], []
         self.prose = []  # (line, text) of what is read: no fence, table, fold, heading or comment
-        named = LESSON_FILE.match(path)
-        self.lesson = int(named.group(2)) if named else None
-        walked = SOLUTION_FILE.match(path)
-        self.solution = int(walked.group(2)) if walked else None  # the step whose functions it walks through
-        if path == FINAL_LESSON or walked and walked.group(1) == "final":
-            self.chapter, self.lesson = "final", None if walked else 1
+        if path == FINAL_LESSON or path.startswith("final/solutions/"):
+            self.chapter = "final"
+        # Each is a numbering.Lesson, or None: the one that this page is, and the one whose functions it walks through.
+        self.lesson = lesson_at(self.chapter, path) if self.chapter and (LESSON_FILE.fullmatch(path) or path == FINAL_LESSON) else None
+        self.solution = lesson_at(self.chapter, path) if SOLUTION_FILE.fullmatch(path) else None
         self.parse()
-        if path == f"chapters/{self.chapter}/README.md" and not lesson_files(self.chapter) \
-                and any(title == "The problem" for _, _, title in self.headings):
-            self.lesson = 1
 
     @property
     def is_lesson(self):
@@ -82,15 +79,17 @@ class Page:
 
     @property
     def step(self):
-        """The number of a lesson or of its solution, which may be 0. None for other pages."""
-        return self.lesson if self.is_lesson else self.solution
+        """The name of a lesson or of its solution. None for other pages."""
+        lesson = self.lesson or self.solution
+        return lesson and lesson.name
 
     @property
     def mend(self):
         """The command that fills this page in."""
         if self.chapter in (None, "final"):
             return f"make lessons PAGE={self.path}"
-        return f"make lessons CH={self.chapter[:2]}" + (f" LESSON={self.step}" if self.step is not None else "")
+        lesson = self.lesson or self.solution
+        return f"make lessons LESSON={lesson.number}" if lesson else f"make lessons CH={self.chapter[:2]}"
 
     def complain(self, line, text, mend=True):
         self.complaints.append(Complaint(self.path, line, text, self.mend, mend))
@@ -172,19 +171,9 @@ class Page:
         return "\n".join(lines) + "\n"
 
 
-def lesson_files(chapter):
-    """Paths of a chapter's lesson files, by number."""
-    found = [path for path in glob.glob(f"chapters/{chapter}/[0-9]*-*.md") if LESSON_FILE.match(path)]
-    return sorted(found, key=lambda path: int(LESSON_FILE.match(path).group(2)))
-
-
 def lessons_of(chapter):
     """Its lessons as pages, in order; empty if it has none yet."""
-    pages = [Page(path) for path in lesson_files(chapter)]
-    overview = f"chapters/{chapter}/README.md"
-    if not pages and os.path.exists(overview):
-        pages = [page for page in [Page(overview)] if page.is_lesson]
-    return pages
+    return [Page(lesson.page) for lesson in lessons_in(chapter)]
 
 
 def reading_page(chapter):
@@ -195,7 +184,8 @@ def reading_page(chapter):
 
 def solutions_of(chapter):
     """Its pages that walk through the reference, a step each."""
-    return [Page(path) for path in sorted(glob.glob(f"chapters/{chapter}/solutions/*.md")) if SOLUTION_FILE.match(path)]
+    pages = map(Page, sorted(glob.glob(f"{source_of(chapter)}/solutions/*.md")))
+    return [page for page in pages if page.solution]
 
 
 def tracked_files():

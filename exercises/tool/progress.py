@@ -14,7 +14,7 @@ import warmup
 from challenge_files import Challenge, all_challenges
 from challenge_score import show
 from chapter import Chapter, with_holes
-from course_map import ROUTE, SUBJECTS, Subject, route_exercises, subject_of_chapter
+from course_map import SUBJECTS, Subject, subject_of_chapter
 from lab_files import LABS
 from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
@@ -33,9 +33,9 @@ def stage_marks(stage: int) -> str:
     return "".join(PASSED if step.number in done else OPEN for step in project_steps.steps_of(stage))
 
 
-def route_steps(chapter: Chapter) -> list[int]:
+def route_steps(chapter: Chapter) -> list[str]:
     excused = learner.excused_steps(chapter, learner.passed_steps(chapter))
-    return [step for step in route_exercises(chapter.number) if step not in excused]
+    return [step for step in chapter.required if step not in excused]
 
 
 def lesson_marks(chapter: Chapter) -> str:
@@ -111,23 +111,22 @@ def project_actions() -> Iterator[str]:
 
 def pages_to_read(page: str) -> str:
     """The page, after the overviews that lie between it and the previous exercise."""
-    exercises = {Chapter(number).lesson(step) for number in ROUTE for step in route_exercises(number)}
     here, pages = route.stops()[page], [page]
     stops = list(route.stops().values())
     for stop in reversed(stops[1:stops.index(here)]):
-        if stop.path in exercises or here.is_optional and (stop.lesson is not None or stop.chapter != here.chapter):
+        if stop.path in route.lessons() or here.is_optional and (stop.lesson or stop.chapter != here.chapter):
             break
         if stop.is_optional == here.is_optional:
             pages.insert(0, stop.path)
     return "read " + "\n and ".join(pages)
 
 
-def lesson_actions(chapter: Chapter, steps: list[int]) -> Iterator[str]:
+def lesson_actions(chapter: Chapter, steps: list[str]) -> Iterator[str]:
     command = "grade" if os.path.isdir(chapter.learner) else "start"
     for step, mark in zip(chapter.steps, lesson_marks(chapter)):
         if step in steps and mark not in (PASSED, TAKEN):
             pages = pages_to_read(chapter.lesson(step))
-            yield f"{chapter.in_words(step)}\n{pages}\nthen make {command} CH={chapter.number} LESSON={step}"
+            yield f"{chapter.in_words(step)}\n{pages}\nthen make {command} {chapter.option(step)}"
 
 
 def route_actions(chapters: list[Chapter]) -> Iterator[str]:
@@ -177,18 +176,19 @@ def actions(chapters: list[Chapter]) -> Iterator[str]:
 
 
 def route_marks(chapters: list[Chapter]) -> dict[str, str]:
-    """The mark of each required lesson, by its number, such as "01.2"."""
-    return {f"{chapter.number}.{step}": mark for chapter in chapters
+    """The mark of each required lesson, by its number, such as "1.2"."""
+    return {chapter.number_of(step): mark for chapter in chapters
             for step, mark in zip(chapter.steps, lesson_marks(chapter))
-            if step in route_exercises(chapter.number) and mark != OPTIONAL}
+            if step in chapter.required and mark != OPTIONAL}
 
 
 def print_route(marks: dict[str, str]) -> None:
-    print(f"The course: {list(marks.values()).count(PASSED)} of {len(marks)} lessons passed\n")
+    print(f"Required lessons: {list(marks.values()).count(PASSED)} of {len(marks)} done\n")
     for subject in SUBJECTS:
         title = subject.name
         for mark, words in STATES.items():
-            lessons = [lesson for lesson in marks if marks[lesson] == mark and lesson[:2] in subject.chapters]
+            lessons = [lesson for lesson in marks
+                       if marks[lesson] == mark and lesson.partition(".")[0].zfill(2) in subject.chapters]
             if lessons:
                 print(f"  {title:<14}{words}: {' '.join(lessons)}")
                 title = ""

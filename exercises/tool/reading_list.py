@@ -1,8 +1,8 @@
 """The reading list of a chapter: `<!-- table: reading [FILE:LESSON ...] -->`.
 
 The core of a chapter is the files that its lessons quote, and the header of each quoted source. Of its demo programs,
-only the plain modules are part of the core. An argument such as `replica.c:2` adds any other file. The remaining files
-are listed by folder, as not taught. The same page describes each folder that has such files in a comment:
+only the plain modules are part of the core. An argument such as `replica.c:applying` adds any other file to a lesson. The remaining
+files are listed by folder, as not taught. The same page describes each folder that has such files in a comment:
 
     <!-- folder extras/: the row cache and the pushdown hooks -->
 """
@@ -14,26 +14,26 @@ import re
 import layout
 import owners
 from chapter import Chapter, Trouble, names, read
+from numbering import Lesson
 from pages import reading_page
 
 DESCRIPTION = re.compile(r"^<!-- folder (\S+)/: (.+?) -->$", re.M)
 
 
-def core_files(chapter: str, additions: list[str], lessons: list[int] | None = None) -> dict[str, int]:
+def core_files(chapter: str, additions: list[str], lessons: list[Lesson] | None = None) -> dict[str, Lesson]:
     """path -> lesson, in reading order: by lesson, then by first excerpt, each header before its source.
     With `lessons`, only those count."""
     paths = {os.path.basename(path): path for path in layout.sources(f"chapters/{chapter}")}
-    named = []
+    exercise, named = Chapter(chapter, names), []
     for addition in additions:
-        name, _, number = addition.partition(":")
-        if name not in paths or not number.isdigit():
-            raise Trouble(f"{addition}: expected FILE:LESSON, with a file of chapters/{chapter}")
-        named.append((name, int(number)))
+        name, _, step = addition.partition(":")
+        if name not in paths or step not in exercise.lessons:
+            raise Trouble(f"{addition}: expected FILE:LESSON, with a file and a lesson's name of chapters/{chapter}")
+        named.append((name, exercise.lessons[step]))
     quoted = [(name, lesson) for name, lesson in owners.quoted(chapter, lessons).items()
               if name != "node.c" and "/demo/" not in paths.get(name, "")]
-    exercise = Chapter(chapter, names)
-    plain = [(hole.file, hole.step) for hole in exercise.holes if exercise.is_plain(hole.step)]
-    core: dict[str, int] = {}
+    plain = [(hole.file, exercise.lessons[hole.step]) for hole in exercise.holes if exercise.is_plain(hole.step)]
+    core: dict[str, Lesson] = {}
     for name, lesson in sorted([*named, *quoted, *plain], key=lambda entry: entry[1]):
         for part in (name.removesuffix(".c") + ".h", name):
             if part in paths and (lessons is None or lesson in lessons):
@@ -41,15 +41,16 @@ def core_files(chapter: str, additions: list[str], lessons: list[int] | None = N
     return core
 
 
-def lesson_lines(root: str, core: dict[str, int]) -> list[str]:
+def lesson_lines(root: str, core: dict[str, Lesson]) -> list[str]:
     lines = []
     for lesson in sorted(set(core.values())):
         paths = [os.path.relpath(path, root) for path in core if core[path] == lesson]
-        lines.append(f"- Lesson {lesson}: " + ", ".join(f"[`{os.path.basename(path)}`]({path})" for path in paths))
+        links = ", ".join(f"[`{os.path.basename(path)}`]({path})" for path in paths)
+        lines.append(f"- Lesson {lesson.number}: {links}")
     return lines
 
 
-def folder_lines(root: str, core: dict[str, int]) -> list[str]:
+def folder_lines(root: str, core: dict[str, Lesson]) -> list[str]:
     descriptions = dict(DESCRIPTION.findall(read(reading_page(os.path.basename(root)))))
     taught = {os.path.relpath(os.path.dirname(path), root) for path in core}
     others = {os.path.relpath(os.path.dirname(path), root) for path in layout.sources(root) if path not in core} - {"."}

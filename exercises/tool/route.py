@@ -3,12 +3,11 @@ from __future__ import annotations
 
 import functools
 import itertools
-import os
 from typing import NamedTuple
 
-from chapter import FINAL_LESSON, Chapter, names
+from chapter import names
 from course_map import ROUTE
-from pages import lesson_files
+from numbering import Lesson, lessons_in
 
 FIRST_PAGE = "exercises/warmup/README.md"
 LAST_PAGE = "final/README.md"
@@ -18,7 +17,7 @@ APPLICATIONS = "final/real-applications.md"  # the last optional page
 class Stop(NamedTuple):
     path: str
     chapter: str  # its number
-    lesson: int | None
+    lesson: Lesson | None
     is_optional: bool
 
 
@@ -29,18 +28,17 @@ def stops() -> dict[str, Stop]:
     for name in names():
         number = name[:2]
         found.append(Stop(f"chapters/{name}/README.md", number, None, number not in ROUTE))
-        for path in lesson_files(name):
-            lesson = int(os.path.basename(path).partition("-")[0])
-            found.append(Stop(path, number, lesson, lesson not in ROUTE.get(number, [])))
-    found += [Stop(LAST_PAGE, "final", None, False), Stop(FINAL_LESSON, "final", 1, True),
-              Stop(APPLICATIONS, "final", None, True)]
+        found += [Stop(lesson.page, number, lesson, not lesson.is_required) for lesson in lessons_in(name)]
+    found.append(Stop(LAST_PAGE, "final", None, False))
+    found += [Stop(lesson.page, "final", lesson, True) for lesson in lessons_in("final")]
+    found.append(Stop(APPLICATIONS, "final", None, True))
     return {stop.path: stop for stop in found}
 
 
 @functools.cache
 def lessons() -> list[str]:
     """The pages of the required lessons, in order."""
-    return [Chapter(number).lesson(step) for number, steps in ROUTE.items() for step in steps]
+    return [stop.path for stop in stops().values() if stop.lesson and not stop.is_optional]
 
 
 def is_optional(path: str) -> bool:
@@ -71,22 +69,12 @@ def previous_page(path: str) -> str | None:
 
 
 def skipped_by_next(path: str) -> list[Stop]:
-    """The optional lessons and chapters that explain a jump in the numbers between this page and the next.
-    A chapter is represented by its overview. Optional lessons at the end of a chapter cause no jump by themselves."""
-    here, following = stops()[path], next_page(path)
-    between = list(itertools.takewhile(lambda stop: stop.path != following, stops_after(path)))
-    lessons = [stop for stop in between if stop.chapter == here.chapter]
-    chapters = [stop for stop in between if stop.chapter != here.chapter and stop.lesson is None]
-    is_jump = chapters or following and stops()[following].chapter == here.chapter
-    return lessons + chapters if is_jump else []
+    """The overviews of the optional chapters between this page and the next."""
+    following = next_page(path)
+    between = itertools.takewhile(lambda stop: stop.path != following, stops_after(path))
+    return [stop for stop in between if stop.lesson is None]
 
 
 def ends_chapter(path: str) -> bool:
     """Whether this is the last required lesson of its chapter."""
-    here = stops()[path]
-    return not here.is_optional and here.lesson is not None and here.lesson == ROUTE[here.chapter][-1]
-
-
-def place(path: str) -> str:
-    """A required lesson's place in the course, such as "9 of 27"."""
-    return f"{lessons().index(path) + 1} of {len(lessons())}"
+    return [path] == [page for page in lessons() if stops()[page].chapter == stops()[path].chapter][-1:]

@@ -11,17 +11,16 @@ from collections.abc import Iterator
 
 import route
 from chapter import Chapter, with_holes
-from course_map import route_exercises
 from pages import Page
 
 Problem = tuple[str, int, str]  # path, line, message
 SENTENCE = re.compile(r"\S.*?(?:[.?!]\)?\s|\n\n|\Z)", re.S)
 LINK = re.compile(r"\[[^\]]*\]\(([^)#\s]*)[^)]*\)")
-LESSON = re.compile(r"\b[Ll]essons?\s+(?:(\d\d)\.)?(\d)\b")
+LESSON = re.compile(r"\b[Ll]essons?\s+(\d+\.\w)\b")
 
 
 def exercise_problems(chapter: Chapter) -> Iterator[Problem]:
-    solved = route_exercises(chapter.number)
+    solved = chapter.required
     for lesson in solved:
         skipped = [needed for needed in chapter.needs(lesson) if needed not in solved]
         if skipped:
@@ -31,9 +30,9 @@ def exercise_problems(chapter: Chapter) -> Iterator[Problem]:
 def pages_named(sentence: str, here: route.Stop) -> Iterator[str]:
     for target in LINK.findall(sentence):
         yield os.path.normpath(os.path.join(os.path.dirname(here.path), target))
-    for chapter, lesson in LESSON.findall(LINK.sub("", sentence)):
+    for number in LESSON.findall(LINK.sub("", sentence)):
         for stop in route.stops().values():
-            if stop.chapter == (chapter or here.chapter) and stop.lesson == int(lesson):
+            if stop.lesson and stop.lesson.number == number:
                 yield stop.path
 
 

@@ -1,11 +1,12 @@
 """What a page has to be like: a lesson's sections and limits, and which fences any page may hold.
 
 The walk through the reference stands on a page of its own, chapters/NN-name/solutions/K-name.md, to which the lesson
-links; or, in a chapter of one page, in the section "One way to write it".
+links; or in the lesson's own section "One way to write it".
 """
 import functools
 import os
 import re
+import string
 
 import cfile
 from blocks import excerpt_lines, holes_of
@@ -13,7 +14,8 @@ import layout
 import route
 from chapter import Trouble, read, source_of, with_holes
 from excerpts import LANGUAGES, SPEC, find
-from pages import Page, lesson_files, lessons_of, reading_page
+from numbering import with_chapters
+from pages import Page, lessons_of, reading_page
 from terminal import MORE, SHELL
 from transcripts import parse_options, parse_steps
 
@@ -23,7 +25,6 @@ WORDS_MAX = 2200
 EXCERPT_LINES_MAX = 400
 CONTRACT_EXCERPTS_MAX = 5  # of a lesson whose solution has a page
 WALK = "One way to write it"
-SOLUTION_LINK = re.compile(r"\]\(solutions/([0-9]+)-[^)/]+\.md\)")
 # What every reader of C knows.
 KNOWN = set("assert memcpy memmove memset memcmp strlen sizeof UINT64_MAX UINT32_MAX SIZE_MAX NULL".split())
 WANTED_BLOCKS = {"What you will be able to do": "time", "The contract": "holes", "Your turn": "tests"}
@@ -90,7 +91,7 @@ def check_fences(page):
 def programs_built_by(arguments):
     """Prefixes of the paths of the programs that `make ARGUMENTS` builds. A whole path ends with a space."""
     goals = [word for word in arguments.split() if "=" not in word and not word.startswith("-") and not word.isdigit()]
-    chapter = "".join(re.findall(r"\bCH=(\S+)", arguments))
+    chapter = "".join(re.findall(r"\bCH=(\S+)", with_chapters(arguments))[:1])
     known = {"all": ["build/"], "programs": ["build/0", "build/1", "build/cairn", "build/bench/"],
              "run": [f"build/{chapter or 'cairn'}"], "node": [f"build/{chapter}"], "test": [f"build/{chapter}", f"build/tests/{chapter}"],
              "grade": [f"build/tests/{chapter}"]}
@@ -115,22 +116,24 @@ def check_programs_are_built(page):
 
 def check_overview(page):
     """A chapter with lesson files names them, and its core files, in generated blocks."""
-    if page.is_lesson or page.path != f"chapters/{page.chapter}/README.md" or not lesson_files(page.chapter):
+    if page.path != f"chapters/{page.chapter}/README.md" or not lessons_of(page.chapter):
         return
     for name, holder in ("lessons", page), ("sources", page), ("reading", Page(reading_page(page.chapter))):
         if name not in [block.name for block in holder.blocks]:
             page.complain(1, f"the overview of a chapter with lessons has a block `<!-- table: {name} -->`", mend=False)
-    numbers = [lesson.lesson for lesson in lessons_of(page.chapter)]
-    steps = sorted({hole.step for hole in holes_of(page.chapter)})
-    for step in steps:
-        if numbers.count(step) != 1:
-            page.complain(1, f"step {step} of exercises/{page.chapter}/holes has {numbers.count(step)} lessons, not one",
-                          mend=False)
+    lessons = [lesson.lesson for lesson in lessons_of(page.chapter)]
+    labels = "".join(os.path.basename(lesson.page)[0] for lesson in lessons)
+    digits = sum(map(str.isdecimal, labels))
+    if labels != "123456789"[:digits] + string.ascii_lowercase[:len(labels) - digits]:
+        page.complain(1, f"lessons count from 1 and then from a, without gaps; these are {', '.join(labels)}", mend=False)
+    if len({lesson.name for lesson in lessons}) < len(lessons):
+        page.complain(1, "two lessons of this chapter have the same name", mend=False)
 
 
 def has_solution(page):
     """Whether a lesson leaves the walk to a page of its own."""
-    return any(int(number) == page.lesson for _, line in page.prose for number in SOLUTION_LINK.findall(line))
+    link = f"](solutions/{page.lesson.number.partition('.')[2]}-{page.step}.md)"
+    return any(link in line for _, line in page.prose)
 
 
 def sections(page):
@@ -141,13 +144,13 @@ def sections(page):
 
 def check_solution(page):
     """It walks through every function of its step."""
-    title = f"# One way to write lesson {page.chapter.split('-')[0]}.{page.solution}"
+    title = f"# One way to write lesson {page.solution.number}"
     if not page.text.startswith(title):
         page.complain(1, f"the first line is not `{title}`", mend=False)
     shown = "\n".join(code.text for code in page.codes)
     for hole in holes_of(page.chapter):
-        if hole.step == page.solution and not re.search(rf"{re.escape(hole.file)}: *{hole.function}\b", shown):
-            page.complain(1, f"{hole.function} of {hole.file} is not shown here, and step {page.solution} asks for it",
+        if hole.step == page.step and not re.search(rf"{re.escape(hole.file)}: *{hole.function}\b", shown):
+            page.complain(1, f"{hole.function} of {hole.file} is not shown here, and step {page.step} asks for it",
                           mend=False)
 
 
@@ -163,7 +166,7 @@ def check_names_needed(page):
     """What a function must touch is named on the page that asks for it."""
     words = set(re.findall(r"\w+", page.text))
     for hole in holes_of(page.chapter):
-        if hole.step != page.lesson:
+        if hole.step != page.step:
             continue
         path = layout.resolve(source_of(page.chapter), hole.file)
         missing = sorted(names_needed(cfile.find(read(path), hole.function, path)) - words)
@@ -190,7 +193,7 @@ def check_sections(page):
                     and known.index(title) != sorted(known, key=SECTIONS.index).index(title))
         page.complain(line, "the sections are not in their order: " + ", ".join(SECTIONS), mend=False)
     first = page.lines[0] if page.lines else ""
-    wanted = "# " if page.path.endswith("README.md") else f"# Lesson {page.chapter.split('-')[0]}.{page.lesson}: "
+    wanted = f"# Lesson {page.lesson.number}: "
     if not first.startswith(wanted):
         page.complain(1, f"the first line is not `{wanted}Title`", mend=False)
     check_contents(page, names)
@@ -207,9 +210,9 @@ def section_lines(page, title):
 
 def check_contents(page, names):
     """What the sections have to hold."""
-    has_holes = any(hole.step == page.lesson for hole in holes_of(page.chapter))
+    has_holes = any(hole.step == page.step for hole in holes_of(page.chapter))
     if not has_holes:
-        page.complain(1, f"exercises/{page.chapter}/holes has no step {page.lesson} for this lesson", mend=False)
+        page.complain(1, f"exercises/{page.chapter}/holes has no step {page.step} for this lesson", mend=False)
     for title, name in WANTED_BLOCKS.items():
         lines = section_lines(page, title)
         if title in names and not any(re.match(rf"<!-- *table: *{name}\b", line) for _, line in lines):

@@ -17,25 +17,20 @@ import learner
 import route
 from chapter import Chapter, Trouble, read
 from clone import MARK
-from course_map import ROUTE
 
 
-def lessons_up_to(page: str, scope: str) -> dict[str, list[int]]:
+def lessons_up_to(page: str, scope: str) -> dict[str, list[str]]:
     """The required lessons up to this page, and the page's own, by chapter."""
-    later = route.stops_after(page)
-    lessons: dict[str, list[int]] = {}
-    for number, steps in ROUTE.items():
-        chapter = Chapter(number)
-        solved = [step for step in steps if route.stops()[chapter.lesson(step)] not in later]
-        if solved and (scope == "course" or number == route.stops()[page].chapter):
-            lessons[number] = solved
-    own = route.stops()[page]
-    if own.is_optional and own.lesson is not None:
-        lessons.setdefault(own.chapter, []).append(own.lesson)
+    own, later = route.stops()[page], route.stops_after(page)
+    lessons: dict[str, list[str]] = {}
+    for stop in route.stops().values():
+        is_in_scope = scope == "course" or stop.chapter == own.chapter
+        if stop.lesson and stop not in later and is_in_scope and (stop == own or not stop.is_optional):
+            lessons.setdefault(stop.chapter, []).append(stop.lesson.name)
     return lessons
 
 
-def solve(chapter: Chapter, steps: list[int]) -> None:
+def solve(chapter: Chapter, steps: list[str]) -> None:
     shutil.rmtree(chapter.learner, ignore_errors=True)
     learner.start(chapter)
     for step in steps:

@@ -13,23 +13,23 @@ import re
 
 import reading_list
 from chapter import Chapter, names, read
-from course_map import route_exercises
-from pages import Page, lessons_of, reading_page
+from numbering import Lesson
+from pages import Page, reading_page
 
 STATED = re.compile(r"\]\(([^)]+)\)&nbsp;\((\d+)\)")
 TOLERANCE_SHARE, TOLERANCE_LINES = 0.15, 15
 
 
-def files(chapter: str) -> dict[str, int]:
+def files(chapter: str) -> dict[str, Lesson]:
     """The paths in reading order, each with the lesson that teaches it."""
-    lessons = route_exercises(chapter[:2]) or [page.lesson for page in lessons_of(chapter)]
+    exercise = Chapter(chapter, names)
+    lessons = [exercise.lessons[step] for step in exercise.required or exercise.lessons]
     additions = [addition for block in Page(reading_page(chapter)).blocks if block.name == "reading"
                  for addition in block.arguments.split()]
     core = reading_list.core_files(chapter, additions, lessons)
-    exercise = Chapter(chapter, names)
     for hole in exercise.holes:
-        if hole.step in lessons:
-            core.setdefault(exercise.path(hole.file), hole.step)
+        if exercise.lessons[hole.step] in lessons:
+            core.setdefault(exercise.path(hole.file), exercise.lessons[hole.step])
     return dict(sorted(core.items(), key=lambda entry: entry[1]))
 
 
@@ -43,10 +43,10 @@ def approximate(count: int, stated: int | None) -> int:
     return max(10, round(count, -1))
 
 
-def by_lesson(overview: Page) -> dict[int, list[tuple[str, int]]]:
+def by_lesson(overview: Page) -> dict[Lesson, list[tuple[str, int]]]:
     """For each lesson, the addresses of its files from the overview, with their approximate lines."""
     stated = {address: int(count) for address, count in STATED.findall(overview.text)}
-    found: dict[int, list[tuple[str, int]]] = {}
+    found: dict[Lesson, list[tuple[str, int]]] = {}
     for path, lesson in files(overview.chapter).items():
         address = os.path.relpath(path, os.path.dirname(overview.path))
         found.setdefault(lesson, []).append((address, approximate(line_count(path), stated.get(address))))

@@ -10,6 +10,7 @@ from typing import Callable
 import source_file
 from cfile import blank_noise
 from chapter import Chapter, Trouble
+from cut import with_names
 
 CHAPTER_FOLDER = re.compile(r"\d\d-[a-z]+")
 EXERCISES = ("project", "warmup", "labs", "exam")  # those of no chapter
@@ -82,7 +83,7 @@ def copy_sources(upload: Path, destination: Path, chapter: Chapter | None = None
     """Copies the files of the project, or of a chapter's exercise. If several folders could be meant, returns which
     one was taken, and why."""
     def differs(folder: Path, given: Callable[[str], str]) -> bool:
-        return any(source_file.read(upload / path) != given(path.name)
+        return any(with_names(chapter, source_file.read(upload / path)) != given(path.name)
                    for path in files if path.parent == folder and chapter and path.name in chapter.files)
 
     def is_edited(folder: Path) -> bool:

@@ -30,7 +30,7 @@ def proven_functions(chapter: Chapter, file: str) -> set[str]:
     except cfile.NotFound:  # in the middle of an edit
         return set()
     laid, today = cut.as_laid(chapter, file), {hole.function for hole in chapter.holes}
-    holes, given = cut.holes_in(laid), functions.keys() & cfile.functions(laid).keys()
+    holes, given = cut.holes_in(chapter, laid), functions.keys() & cfile.functions(laid).keys()
     proven = {name for name, step in holes.items() if step in passed or (step not in finished and name not in today)}
     if passed:
         proven |= given - holes.keys()
@@ -40,14 +40,14 @@ def proven_functions(chapter: Chapter, file: str) -> set[str]:
 
 def rename_in(chapter: Chapter, file: str) -> None:
     path, passed = f"{chapter.learner}/{file}", learner.passed_steps(chapter)
-    text = repair.renamed(read(path), chapter.new_names(file))
+    text = cut.with_names(chapter, repair.renamed(read(path), chapter.new_names(file)))
     if text != read(path):
         kept = learner.rewrite(chapter, file, text)
         learner.carry_passes(chapter, passed)
         print(f"  renamed  {path} now uses today's names; yours is kept in {kept}")
 
 
-def protected_steps(chapter: Chapter) -> set[int]:
+def protected_steps(chapter: Chapter) -> set[str]:
     """Those that must not get a TODO, because they have passed, or a step that needs them has."""
     return {step for passed in learner.passed_steps(chapter) for step in (passed, *chapter.needs(passed))}
 
@@ -92,16 +92,16 @@ def set_aside_added_files(chapter: Chapter) -> set[str]:
     return lost
 
 
-def record_provided(chapter: Chapter, file: str, provided: Collection[str], protected: Collection[int]) -> None:
+def record_provided(chapter: Chapter, file: str, provided: Collection[str], protected: Collection[str]) -> None:
     """These functions no longer count as the learner's, but the protected lessons among theirs stay finished."""
     laid, marks = cut.as_laid(chapter, file), learner.load_marks(chapter)
-    steps = {step for name, step in cut.holes_in(laid).items() if name in provided and step in protected}
+    steps = {step for name, step in cut.holes_in(chapter, laid).items() if name in provided and step in protected}
     for name in provided:
         if name in cfile.functions(laid):
             laid = cfile.splice(laid, name, cfile.find(chapter.reference(file), name, file).text, file)
     write(cut.base_path(chapter, file), laid)
     if steps:
-        learner.save_marks(chapter, {**marks, "repaired": sorted({*marks.get("repaired", []), *steps})})
+        learner.save_marks(chapter, {**marks, "repaired": chapter.in_order([*marks.get("repaired", []), *steps])})
 
 
 def report_broken(chapter: Chapter, file: str) -> None:
@@ -162,7 +162,7 @@ def describe_cut(chapter: Chapter) -> None:
                   f"reference's; to write your own, start again with make reset CH={chapter.number}.")
         if retired:
             print(f"{lesson} no longer asks for {', '.join(retired)}. Your code stays; "
-                  f"make solution CH={chapter.number} LESSON={step} shows the reference's.")
+                  f"make solution {chapter.option(step)} shows the reference's.")
 
 
 def migrate(chapter: Chapter, lost: Collection[str], lists_current: bool) -> list[str]:
@@ -193,6 +193,8 @@ def migrate(chapter: Chapter, lost: Collection[str], lists_current: bool) -> lis
 
 def update(chapter: Chapter) -> None:
     chapter.started()
+    if learner.is_numbered(chapter):
+        learner.rename_marks(chapter)
     lost, finished = set_aside_added_files(chapter), learner.finished_steps(chapter)
     broken = migrate(chapter, lost, lists_current=True)
     if finished - learner.finished_steps(chapter):  # a reopened lesson asks for today's functions

@@ -7,9 +7,9 @@ Follow the chapters
   make run CH=05                run the database so far (MINE=1: your code)
   make test CH=05               test this chapter's layer
   make start CH=05              write its core yourself: creates your files
-  make grade CH=05 LESSON=2     grade lesson 05.2; without LESSON, the chapter
-  make hint CH=05 LESSON=2      show its next hint
-  make solution CH=05 LESSON=2  show its solution
+  make grade LESSON=5.2         grade a lesson; CH=05 grades the chapter
+  make hint LESSON=5.2          show its next hint
+  make solution LESSON=5.2      show its solution
   make lab CH=01                design a whole module yourself
   make progress                 show where you are, and what comes next
   make site                     serve the course and the manual as a website

@@ -56,7 +56,7 @@ static void expect_book(const struct guestbook *book, const char *expected) {
         fail_msg("the book says \"%s\", and should say \"%s\"", list, expected);
 }
 
-TEST("1", 0, a_new_guest_enters_the_book_with_visit_1) {
+TEST("hello", 0, a_new_guest_enters_the_book_with_visit_1) {
     struct guestbook *book = guestbook_new(10);
     hello(book, SLICE_LITERAL("granite"), 1);
     hello(book, SLICE_LITERAL("slate"), 1);
@@ -64,7 +64,7 @@ TEST("1", 0, a_new_guest_enters_the_book_with_visit_1) {
     guestbook_free(book);
 }
 
-TEST("1", 1, a_guest_who_comes_again_is_counted_and_not_entered_again) {
+TEST("hello", 1, a_guest_who_comes_again_is_counted_and_not_entered_again) {
     struct guestbook *book = guestbook_new(10);
     hello(book, SLICE_LITERAL("granite"), 1);
     hello(book, SLICE_LITERAL("granite"), 2);
@@ -75,7 +75,7 @@ TEST("1", 1, a_guest_who_comes_again_is_counted_and_not_entered_again) {
     guestbook_free(book);
 }
 
-TEST("1", 0, names_that_begin_alike_and_names_with_zero_bytes_are_told_apart) {
+TEST("hello", 0, names_that_begin_alike_and_names_with_zero_bytes_are_told_apart) {
     struct guestbook *book = guestbook_new(10);
     hello(book, SLICE_LITERAL("slate"), 1);
     hello(book, SLICE_LITERAL("slates"), 1);
@@ -84,7 +84,7 @@ TEST("1", 0, names_that_begin_alike_and_names_with_zero_bytes_are_told_apart) {
     guestbook_free(book);
 }
 
-TEST("1", 2, the_book_keeps_a_copy_of_a_name) {
+TEST("hello", 2, the_book_keeps_a_copy_of_a_name) {
     struct guestbook *book = guestbook_new(10);
     char line[8] = "granite";
     hello(book, slice_of(line, 7), 1);
@@ -94,7 +94,7 @@ TEST("1", 2, the_book_keeps_a_copy_of_a_name) {
     guestbook_free(book);
 }
 
-TEST("1", 0, two_thousand_guests_come_twice) {
+TEST("hello", 0, two_thousand_guests_come_twice) {
     struct guestbook *book = guestbook_new(2000);
     char name[32];
     for (unsigned round = 1; round <= 2; round++) {
@@ -108,7 +108,7 @@ TEST("1", 0, two_thousand_guests_come_twice) {
     guestbook_free(book);
 }
 
-TEST("1", 4, a_full_book_refuses_a_new_guest_and_greets_a_known_one) {
+TEST("hello", 4, a_full_book_refuses_a_new_guest_and_greets_a_known_one) {
     struct guestbook *book = guestbook_new(2);
     hello(book, SLICE_LITERAL("granite"), 1);
     hello(book, SLICE_LITERAL("slate"), 1);
@@ -118,7 +118,7 @@ TEST("1", 4, a_full_book_refuses_a_new_guest_and_greets_a_known_one) {
     guestbook_free(book);
 }
 
-TEST("1", 3, a_name_that_is_empty_or_too_long_is_refused_and_changes_nothing) {
+TEST("hello", 3, a_name_that_is_empty_or_too_long_is_refused_and_changes_nothing) {
     struct guestbook *book = guestbook_new(2);
     static const uint8_t letters[GUESTBOOK_NAME_MAX + 1] = {'x'};
     expect_refusal(book, SLICE_EMPTY, STATUS_INVALID, "a guest without a name");
@@ -129,7 +129,7 @@ TEST("1", 3, a_name_that_is_empty_or_too_long_is_refused_and_changes_nothing) {
     guestbook_free(book);
 }
 
-TEST("1", 0, the_bytes_of_a_book_are_names_and_visits_and_a_checksum) {
+TEST("hello", 0, the_bytes_of_a_book_are_names_and_visits_and_a_checksum) {
     struct guestbook *book = guestbook_new(10);
     hello(book, SLICE_LITERAL("slate"), 1);
     hello(book, SLICE_LITERAL("slate"), 2);
@@ -144,7 +144,7 @@ TEST("1", 0, the_bytes_of_a_book_are_names_and_visits_and_a_checksum) {
     guestbook_free(book);
 }
 
-TEST("1", 0, visits_go_as_in_the_example_of_the_lesson) {
+TEST("hello", 0, visits_go_as_in_the_example_of_the_lesson) {
     struct guestbook *book = guestbook_new(2);
     hello(book, SLICE_LITERAL("granite"), 1);
     hello(book, SLICE_LITERAL("slate"), 1);
@@ -156,7 +156,7 @@ TEST("1", 0, visits_go_as_in_the_example_of_the_lesson) {
 }
 
 /* Few names, so that guests return; the longest are at the limit and one byte over it. */
-PROPERTY_TEST("1", 0, random_visits_agree_with_a_list_of_counts, 300) {
+PROPERTY_TEST("hello", 0, random_visits_agree_with_a_list_of_counts, 300) {
     static const char letters[GUESTBOOK_NAME_MAX + 1] = "ab\0c";
     static const size_t lengths[] = {1, 2, 3, 4, 0, GUESTBOOK_NAME_MAX, GUESTBOOK_NAME_MAX + 1};
     uint64_t counts[sizeof(letters) + 1] = {0}; /* by the name's length */

@@ -74,7 +74,7 @@ static bool append_key(void *arg, struct slice key, struct slice value) {
     return true;
 }
 
-TEST("4.1", 1, committed_writes_are_there_after_reopening) {
+TEST("truncation.1", 1, committed_writes_are_there_after_reopening) {
     struct fixture f;
     setup(&f);
     put(&f, "a", "1");
@@ -91,7 +91,7 @@ TEST("4.1", 1, committed_writes_are_there_after_reopening) {
     teardown(&f);
 }
 
-TEST("4.1", 0, restart_knows_how_much_log_there_is) {
+TEST("truncation.1", 0, restart_knows_how_much_log_there_is) {
     struct fixture f;
     setup(&f);
     put(&f, "a", "1");
@@ -106,7 +106,7 @@ TEST("4.1", 0, restart_knows_how_much_log_there_is) {
 }
 
 /* As if the power had failed after the snapshot got its name, and before the log was cut. */
-TEST("4.2", 0, record_that_the_snapshot_holds_is_not_applied_again) {
+TEST("truncation.2", 0, record_that_the_snapshot_holds_is_not_applied_again) {
     struct fixture f;
     char path[600];
     struct snapshot_writer *writer;
@@ -125,7 +125,7 @@ TEST("4.2", 0, record_that_the_snapshot_holds_is_not_applied_again) {
     teardown(&f);
 }
 
-TEST("2.5", 0, scan_visits_the_range_in_order_without_its_end) {
+TEST("group-commit.5", 0, scan_visits_the_range_in_order_without_its_end) {
     struct fixture f;
     setup(&f);
     for (const char *key = "dbeac"; *key != '\0'; key++)
@@ -152,7 +152,7 @@ static size_t count_segments(struct fixture *f) {
     return count;
 }
 
-TEST("4.4", 3, snapshot_empties_the_log) {
+TEST("truncation.4", 3, snapshot_empties_the_log) {
     struct fixture f;
     char path[600];
     setup(&f);
@@ -166,7 +166,7 @@ TEST("4.4", 3, snapshot_empties_the_log) {
     teardown(&f);
 }
 
-TEST("4.4", 3, snapshot_replaces_the_log_before_it) {
+TEST("truncation.4", 3, snapshot_replaces_the_log_before_it) {
     struct fixture f;
     setup(&f);
     char key[16];
@@ -193,7 +193,7 @@ TEST("4.4", 3, snapshot_replaces_the_log_before_it) {
     teardown(&f);
 }
 
-TEST("4.4", 3, power_failure_at_any_moment_of_a_snapshot_loses_nothing) {
+TEST("truncation.4", 3, power_failure_at_any_moment_of_a_snapshot_loses_nothing) {
     struct fixture f;
     setup(&f);
     put(&f, "a", "1");
@@ -219,7 +219,7 @@ TEST("4.4", 3, power_failure_at_any_moment_of_a_snapshot_loses_nothing) {
     teardown(&f);
 }
 
-TEST("4.4", 3, commit_takes_a_snapshot_when_the_log_has_grown) {
+TEST("truncation.4", 3, commit_takes_a_snapshot_when_the_log_has_grown) {
     struct fixture f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     f.options.snapshot_log_bytes = 20000;
@@ -232,7 +232,7 @@ TEST("4.4", 3, commit_takes_a_snapshot_when_the_log_has_grown) {
     teardown(&f);
 }
 
-TEST("2.5", 0, limits_are_refused_with_a_message_and_change_nothing) {
+TEST("group-commit.5", 0, limits_are_refused_with_a_message_and_change_nothing) {
     struct fixture f;
     setup_in(&f, harness_tmpdir(), 1);
     f.options.memory_limit_bytes = 4000;
@@ -269,7 +269,7 @@ static void append_to_log(struct fixture *f, struct slice payload) {
 
 /* Fields that nobody knows take two bytes each here, and fifty times as much when they are unpacked
  * one by one. */
-TEST("4.1", 0, record_that_grows_out_of_all_bounds_when_it_is_unpacked_is_refused) {
+TEST("truncation.1", 0, record_that_grows_out_of_all_bounds_when_it_is_unpacked_is_refused) {
     struct fixture f;
     setup(&f);
     put(&f, "a", "1");
@@ -307,7 +307,7 @@ static void client_next(void *arg) {
     kvstore_commit_start(client->f->store, &client->op);
 }
 
-TEST("4.1", 1, many_clients_share_a_sync) {
+TEST("truncation.1", 1, many_clients_share_a_sync) {
     struct fixture f;
     setup_in(&f, harness_tmpdir(), 1);
     f.options.on_loop = true;
@@ -334,7 +334,7 @@ static void count_done(void *arg) {
     env_stop(f->env);
 }
 
-TEST("2.5", 0, commit_with_nothing_to_sync_reports_too) {
+TEST("group-commit.5", 0, commit_with_nothing_to_sync_reports_too) {
     struct fixture f;
     setup_in(&f, harness_tmpdir(), 1);
     f.options.on_loop = true;
@@ -445,15 +445,15 @@ static void crash_everywhere(enum crash_loss loss) {
         buf_deinit(&states.after[i]);
 }
 
-TEST("4.5", 2, crash_at_every_operation_leaves_a_prefix_with_all_that_was_committed) {
+TEST("truncation.5", 2, crash_at_every_operation_leaves_a_prefix_with_all_that_was_committed) {
     crash_everywhere(LOSE_ALL_UNSYNCED);
 }
 
-TEST("4.5", 2, torn_writes_at_every_operation_leave_a_prefix_with_all_that_was_committed) {
+TEST("truncation.5", 2, torn_writes_at_every_operation_leave_a_prefix_with_all_that_was_committed) {
     crash_everywhere(LOSE_SOME);
 }
 
-TEST("4.4", 0, flipped_byte_in_the_snapshot_is_reported_with_file_and_offset) {
+TEST("truncation.4", 0, flipped_byte_in_the_snapshot_is_reported_with_file_and_offset) {
     struct fixture f;
     setup(&f);
     put(&f, "key", "value");
@@ -489,7 +489,7 @@ static enum status ignore_entry(void *arg, struct slice key, struct slice value,
     return STATUS_OK;
 }
 
-TEST("4.4", 3, snapshot_proceeds_as_in_the_example_of_the_lesson) {
+TEST("truncation.4", 3, snapshot_proceeds_as_in_the_example_of_the_lesson) {
     struct fixture f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     f.options.segment_bytes = 0;
@@ -581,7 +581,7 @@ static void snapshot_with_a_fault(struct fixture *f, struct store_model *model) 
     crash_and_compare(f, model);
 }
 
-PROPERTY_TEST("4.4", 1, random_writes_snapshots_and_crashes_keep_what_was_committed, 120) {
+PROPERTY_TEST("truncation.4", 1, random_writes_snapshots_and_crashes_keep_what_was_committed, 120) {
     struct fixture f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     reopen(&f);

@@ -62,7 +62,7 @@ static void expect_at(const struct memtable_iterator *it, const char *expected, 
                  (const char *)key.data, expected != NULL ? expected : "no key");
 }
 
-TEST("1.1", 0, nothing_is_found_in_an_empty_table) {
+TEST("memtable.1", 0, nothing_is_found_in_an_empty_table) {
     struct memtable *table = memtable_new(NULL);
     expect_nothing(table, "stone", "in an empty table");
     struct memtable_iterator it = memtable_iterator_of(table);
@@ -73,7 +73,7 @@ TEST("1.1", 0, nothing_is_found_in_an_empty_table) {
     memtable_free(table);
 }
 
-TEST("1.2", 0, one_put_makes_one_entry) {
+TEST("memtable.2", 0, one_put_makes_one_entry) {
     struct memtable *table = memtable_new(NULL);
     put(table, "stone", "grey");
     if (memtable_count(table) != 1)
@@ -94,7 +94,7 @@ TEST("1.2", 0, one_put_makes_one_entry) {
 
 /* Nodes of several heights, each alone in its table. A link above a node's height lands in its
  * key. */
-TEST("1.2", 2, key_stays_as_it_was_put) {
+TEST("memtable.2", 2, key_stays_as_it_was_put) {
     const char *key = "a key that is longer than a link";
     for (uint64_t seed = 0; seed < 8; seed++) {
         struct memtable *table = memtable_new(&(struct memtable_options){.seed = seed});
@@ -108,7 +108,7 @@ TEST("1.2", 2, key_stays_as_it_was_put) {
     }
 }
 
-TEST("1.2", 0, value_that_was_put_is_found) {
+TEST("memtable.2", 0, value_that_was_put_is_found) {
     struct memtable *table = memtable_new(NULL);
     put(table, "stone", "grey");
     expect(table, "stone", "grey", "after it was put");
@@ -121,7 +121,7 @@ TEST("1.2", 0, value_that_was_put_is_found) {
     memtable_free(table);
 }
 
-TEST("1.2", 1, keys_are_met_in_order_however_they_were_put) {
+TEST("memtable.2", 1, keys_are_met_in_order_however_they_were_put) {
     struct memtable *table = memtable_new(NULL);
     for (const char *key = "hcfaebgd"; *key != '\0'; key++)
         assert_status(STATUS_OK, memtable_put(table, slice_of(key, 1), text("")));
@@ -129,7 +129,7 @@ TEST("1.2", 1, keys_are_met_in_order_however_they_were_put) {
     memtable_free(table);
 }
 
-TEST("1.3", 1, second_put_replaces_the_value) {
+TEST("memtable.3", 1, second_put_replaces_the_value) {
     struct memtable *table = memtable_new(NULL);
     put(table, "slate", "flat");
     put(table, "stone", "grey");
@@ -142,7 +142,7 @@ TEST("1.3", 1, second_put_replaces_the_value) {
     memtable_free(table);
 }
 
-TEST("1.3", 0, removed_key_is_gone_and_its_neighbours_stay) {
+TEST("memtable.3", 0, removed_key_is_gone_and_its_neighbours_stay) {
     struct memtable *table = memtable_new(NULL);
     put(table, "a", "1");
     put(table, "b", "2");
@@ -155,7 +155,7 @@ TEST("1.3", 0, removed_key_is_gone_and_its_neighbours_stay) {
     memtable_free(table);
 }
 
-TEST("1.2", 1, keys_with_zero_bytes_empty_keys_and_prefixes_are_told_apart) {
+TEST("memtable.2", 1, keys_with_zero_bytes_empty_keys_and_prefixes_are_told_apart) {
     struct memtable *table = memtable_new(NULL);
     const struct slice keys[] = {SLICE_EMPTY,        SLICE_LITERAL("\0"),  SLICE_LITERAL("\0\0"),
                                  SLICE_LITERAL("a"), SLICE_LITERAL("a\0"), SLICE_LITERAL("\xff")};
@@ -169,7 +169,7 @@ TEST("1.2", 1, keys_with_zero_bytes_empty_keys_and_prefixes_are_told_apart) {
     memtable_free(table);
 }
 
-TEST("1.2", 0, iterator_seeks_to_the_nearest_key_in_either_direction) {
+TEST("memtable.2", 0, iterator_seeks_to_the_nearest_key_in_either_direction) {
     struct memtable *table = memtable_new(NULL);
     put(table, "b", "");
     put(table, "d", "");
@@ -191,7 +191,7 @@ TEST("1.2", 0, iterator_seeks_to_the_nearest_key_in_either_direction) {
     memtable_free(table);
 }
 
-TEST("1.4", 0, iterator_finds_the_last_key) {
+TEST("memtable.4", 0, iterator_finds_the_last_key) {
     struct memtable *table = memtable_new(NULL);
     struct memtable_iterator it = memtable_iterator_of(table);
     memtable_seek_last(&it);
@@ -203,7 +203,7 @@ TEST("1.4", 0, iterator_finds_the_last_key) {
     memtable_free(table);
 }
 
-TEST("1.2", 0, put_beyond_the_limit_is_refused_and_changes_nothing) {
+TEST("memtable.2", 0, put_beyond_the_limit_is_refused_and_changes_nothing) {
     struct memtable *table = memtable_new(&(struct memtable_options){.limit_bytes = 1000});
     uint8_t big[950] = {0};
     put(table, "a", "1");
@@ -241,7 +241,7 @@ static void compare_with_model(const struct memtable *table, const int *model, i
     assert_int_equal(count, memtable_count(table));
 }
 
-RANDOM_TEST("1.3", 1, ten_thousand_random_operations_agree_with_a_sorted_array) {
+RANDOM_TEST("memtable.3", 1, ten_thousand_random_operations_agree_with_a_sorted_array) {
     struct memtable *table = memtable_new(&(struct memtable_options){.seed = 7});
     int model[MODEL_KEYS];
     for (size_t i = 0; i < MODEL_KEYS; i++)
@@ -281,7 +281,7 @@ static int compare_and_remove(struct slice a, struct slice b) {
     return slice_compare(a, b);
 }
 
-TEST("1.3", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_compared) {
+TEST("memtable.3", 3, search_survives_the_removal_of_the_last_node_that_it_has_just_compared) {
     for (uint64_t seed = 1; seed <= 50; seed++) { /* z must have several levels */
         struct memtable *table = memtable_new(&(struct memtable_options){
             .compare = compare_and_remove, .seed = seed, .flags = MEMTABLE_CONCURRENT});
@@ -302,7 +302,7 @@ static int compare_and_put(struct slice a, struct slice b) {
     return slice_compare(a, b);
 }
 
-TEST("1.2", 3, search_returns_the_successor_that_it_has_compared) {
+TEST("memtable.2", 3, search_returns_the_successor_that_it_has_compared) {
     for (uint64_t seed = 1; seed <= 8; seed++) {
         for (int comparison = 1; comparison <= 4; comparison++) {
             growing_table = memtable_new(&(struct memtable_options){
@@ -321,7 +321,7 @@ TEST("1.2", 3, search_returns_the_successor_that_it_has_compared) {
     }
 }
 
-TEST("1.3", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_forward) {
+TEST("memtable.3", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_forward) {
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     put(table, "a", "");
     put(table, "d", "");
@@ -355,7 +355,7 @@ TEST("1.3", 3, reader_on_an_unlinked_node_of_a_concurrent_table_finds_its_way_fo
     memtable_free(table);
 }
 
-TEST("1.3", 0, table_changes_as_in_the_example_of_the_lesson) {
+TEST("memtable.3", 0, table_changes_as_in_the_example_of_the_lesson) {
     struct memtable *table = memtable_new(NULL);
     put(table, "chalk", "soft");
     put(table, "slate", "flat");
@@ -375,7 +375,7 @@ static int compare_and_count(struct slice a, struct slice b) {
     return slice_compare(a, b);
 }
 
-TEST("1.2", 4, searches_take_a_logarithmic_number_of_steps) {
+TEST("memtable.2", 4, searches_take_a_logarithmic_number_of_steps) {
     enum { KEYS = 5000, COMPARISONS_MAX = 200 };
     struct memtable *table = memtable_new(&(struct memtable_options){.compare = compare_and_count});
     char key[16];
@@ -456,7 +456,7 @@ static void stop_searcher(pthread_t thread) {
     close(replies[1]);
 }
 
-TEST("1.3", 3, reader_that_interrupts_the_writer_finds_every_key) {
+TEST("memtable.3", 3, reader_that_interrupts_the_writer_finds_every_key) {
     struct memtable *table = memtable_new(&(struct memtable_options){.flags = MEMTABLE_CONCURRENT});
     put(table, "b", "");
     put(table, "d", "");
@@ -588,7 +588,7 @@ static void put_in_both(struct memtable *table, struct table_model *model, struc
     model->nodes[model->node_count++] = (struct model_node){key, value, bytes, 0};
 }
 
-PROPERTY_TEST("1.4", 1, contents_seeks_bytes_and_marks_agree_with_a_model, 300) {
+PROPERTY_TEST("memtable.4", 1, contents_seeks_bytes_and_marks_agree_with_a_model, 300) {
     struct table_model model = {.options.seed = draw_below(8)};
     struct memtable_options *options = &model.options;
     if (draw_bool()) options->flags = MEMTABLE_CONCURRENT;
@@ -617,7 +617,7 @@ PROPERTY_TEST("1.4", 1, contents_seeks_bytes_and_marks_agree_with_a_model, 300) 
 }
 
 /* A table without a limit, but with the same seed, shows how many bytes the puts need. */
-PROPERTY_TEST("1.3", 0, put_may_reach_the_limit_but_not_pass_it, 200) {
+PROPERTY_TEST("memtable.3", 0, put_may_reach_the_limit_but_not_pass_it, 200) {
     struct memtable_options options = {.seed = draw_below(50), .flags = MEMTABLE_CONCURRENT};
     struct memtable *table = memtable_new(&options);
     struct slice keys[6], value = draw_slice(20, "x");

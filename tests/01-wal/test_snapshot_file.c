@@ -70,7 +70,7 @@ static void expect_no_temporary(struct fixture *f, const char *when) {
     if (env_file_exists(f->env, path)) fail_msg("%s stones.map.tmp is still there", when);
 }
 
-TEST("4.2", 0, committed_file_holds_all_entries_and_the_mark) {
+TEST("truncation.2", 0, committed_file_holds_all_entries_and_the_mark) {
     struct fixture f;
     setup(&f);
     assert_ok(write_file(&f, 640, "abc", "1"), &f.error);
@@ -79,7 +79,7 @@ TEST("4.2", 0, committed_file_holds_all_entries_and_the_mark) {
     teardown(&f);
 }
 
-TEST("4.2", 3, committed_file_survives_a_power_failure) {
+TEST("truncation.2", 3, committed_file_survives_a_power_failure) {
     struct fixture f;
     setup(&f);
     assert_ok(write_file(&f, 640, "abc", "1"), &f.error);
@@ -88,7 +88,7 @@ TEST("4.2", 3, committed_file_survives_a_power_failure) {
     teardown(&f);
 }
 
-TEST("4.2", 3, file_that_cannot_be_completed_leaves_the_old_one_alone) {
+TEST("truncation.2", 3, file_that_cannot_be_completed_leaves_the_old_one_alone) {
     struct fixture f;
     setup(&f);
     assert_ok(write_file(&f, 640, "ab", "1"), &f.error);
@@ -101,7 +101,7 @@ TEST("4.2", 3, file_that_cannot_be_completed_leaves_the_old_one_alone) {
 }
 
 /* Either file is fine, half a one is not. */
-TEST("4.2", 3, power_failure_at_any_moment_leaves_the_old_file_or_the_new_one) {
+TEST("truncation.2", 3, power_failure_at_any_moment_leaves_the_old_file_or_the_new_one) {
     struct fixture f;
     setup(&f);
     bool failed = true;
@@ -127,7 +127,7 @@ TEST("4.2", 3, power_failure_at_any_moment_leaves_the_old_file_or_the_new_one) {
     teardown(&f);
 }
 
-EXHAUSTIVE_TEST("4.2", 3, every_fault_in_a_commit_leaves_one_complete_file) {
+EXHAUSTIVE_TEST("truncation.2", 3, every_fault_in_a_commit_leaves_one_complete_file) {
     static const enum fault_kind faults[] = {FAULT_WRITE_ERROR, FAULT_SYNC_ERROR, FAULT_CRASH};
     static const char *const names[] = {"the next write fails", "the next sync fails",
                                         "all operations fail"};

@@ -8,7 +8,7 @@
 #include "mem.h"
 #include "wal_format.h"
 
-TEST("2.1", 0, batch_header_holds_each_field_in_its_place) {
+TEST("group-commit.1", 0, batch_header_holds_each_field_in_its_place) {
     uint8_t batch[WAL_BATCH_HEADER_BYTES + 3] = {0};
     memcpy(batch + WAL_BATCH_HEADER_BYTES, "abc", 3);
     struct wal_batch_header header = {.sequence = 7, .synced = 512, .body_bytes = 3};
@@ -36,7 +36,7 @@ static void expect_record(struct fixture *f, uint64_t position, const char *expe
     buf_deinit(&payload);
 }
 
-TEST("2.2", 0, record_gets_the_place_behind_the_last_one) {
+TEST("group-commit.2", 0, record_gets_the_place_behind_the_last_one) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -55,7 +55,7 @@ TEST("2.2", 0, record_gets_the_place_behind_the_last_one) {
     teardown(&f);
 }
 
-TEST("2.2", 0, record_that_no_longer_fits_opens_the_next_segment) {
+TEST("group-commit.2", 0, record_that_no_longer_fits_opens_the_next_segment) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -82,7 +82,7 @@ TEST("2.2", 0, record_that_no_longer_fits_opens_the_next_segment) {
     teardown(&f);
 }
 
-TEST("2.3", 1, synced_position_passes_a_record_only_after_its_sync) {
+TEST("group-commit.3", 1, synced_position_passes_a_record_only_after_its_sync) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -97,7 +97,7 @@ TEST("2.3", 1, synced_position_passes_a_record_only_after_its_sync) {
     teardown(&f);
 }
 
-TEST("2.3", 0, record_is_read_back_before_and_after_it_is_written) {
+TEST("group-commit.3", 0, record_is_read_back_before_and_after_it_is_written) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -142,7 +142,7 @@ static void expect_batch(const uint8_t *batch, uint64_t position,
     assert_int_equal(checksum64(slice_of(batch + 16, covered), position), load_u64le(batch + 8));
 }
 
-TEST("2.3", 4, batches_stand_in_the_file_as_the_header_says_and_are_numbered) {
+TEST("group-commit.3", 4, batches_stand_in_the_file_as_the_header_says_and_are_numbered) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -167,7 +167,7 @@ TEST("2.3", 4, batches_stand_in_the_file_as_the_header_says_and_are_numbered) {
     teardown(&f);
 }
 
-TEST("2.2", 0, record_over_the_limit_is_refused_and_the_log_goes_on) {
+TEST("group-commit.2", 0, record_over_the_limit_is_refused_and_the_log_goes_on) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -179,7 +179,7 @@ TEST("2.2", 0, record_over_the_limit_is_refused_and_the_log_goes_on) {
     teardown(&f);
 }
 
-TEST("2.3", 2, missing_segment_and_damaged_segment_header_are_corruption) {
+TEST("group-commit.3", 2, missing_segment_and_damaged_segment_header_are_corruption) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -229,7 +229,7 @@ static void append_five(void *arg) {
     if (load->left > 0) env_timer_start(f->env, &load->timer, env_now_ns(f->env) + 100 * NS_PER_US);
 }
 
-TEST("2.4", 1, records_appended_while_a_sync_runs_share_the_next_one) {
+TEST("group-commit.4", 1, records_appended_while_a_sync_runs_share_the_next_one) {
     struct fixture f;
     setup(&f);
     f.options.on_loop = true;
@@ -253,7 +253,7 @@ TEST("2.4", 1, records_appended_while_a_sync_runs_share_the_next_one) {
 
 static void stop_loop(void *arg) { env_stop(((struct fixture *)arg)->env); }
 
-TEST("2.4", 0, closing_while_a_sync_is_under_way_frees_everything_and_calls_nothing) {
+TEST("group-commit.4", 0, closing_while_a_sync_is_under_way_frees_everything_and_calls_nothing) {
     struct fixture f;
     setup(&f);
     f.options.on_loop = true;

@@ -146,28 +146,29 @@ static void crash_everywhere(enum crash_loss loss, uint64_t groups, bool twice) 
     }
 }
 
-TEST("3.6", 1, crash_at_every_operation_that_loses_all_unsynced_keeps_what_was_acknowledged) {
+TEST("recovery.6", 1,
+     crash_at_every_operation_that_loses_all_unsynced_keeps_what_was_acknowledged) {
     crash_everywhere(LOSE_ALL_UNSYNCED, 12, false);
 }
 
-TEST("3.6", 1, crash_at_every_operation_that_tears_writes_keeps_what_was_acknowledged) {
+TEST("recovery.6", 1, crash_at_every_operation_that_tears_writes_keeps_what_was_acknowledged) {
     crash_everywhere(LOSE_SOME, 12, false);
 }
 
-TEST("3.6", 1, kill_at_every_operation_keeps_what_was_acknowledged) {
+TEST("recovery.6", 1, kill_at_every_operation_keeps_what_was_acknowledged) {
     crash_everywhere(LOSE_NONE, 12, false);
 }
 
-TEST("3.6", 4, second_crash_during_recovery_keeps_what_was_acknowledged) {
+TEST("recovery.6", 4, second_crash_during_recovery_keeps_what_was_acknowledged) {
     crash_everywhere(LOSE_SOME, 12, true);
 }
 
 /* The sixteenth group truncates. */
-TEST("4.5", 1, crash_while_old_segments_are_removed_keeps_what_was_acknowledged) {
+TEST("truncation.5", 1, crash_while_old_segments_are_removed_keeps_what_was_acknowledged) {
     crash_everywhere(LOSE_ALL_UNSYNCED, 20, false);
 }
 
-TEST("4.5", 1, torn_writes_while_old_segments_are_removed_keep_what_was_acknowledged) {
+TEST("truncation.5", 1, torn_writes_while_old_segments_are_removed_keep_what_was_acknowledged) {
     crash_everywhere(LOSE_SOME, 20, false);
 }
 
@@ -282,7 +283,8 @@ static void check_after_loop(struct loop_world *loop, uint64_t at) {
     wal_close(world->wal);
 }
 
-TEST("4.5", 1, crash_while_segments_come_and_go_in_the_background_keeps_what_was_acknowledged) {
+TEST("truncation.5", 1,
+     crash_while_segments_come_and_go_in_the_background_keeps_what_was_acknowledged) {
     TEST_LIMIT(120000);
     const char *dir = harness_memory_tmpdir();
     bool crashed = true;
@@ -310,7 +312,7 @@ static void run_for_a_moment(struct env *env) {
     env_timer_stop(&timer);
 }
 
-TEST("3.5", 0, full_disk_under_a_log_on_the_loop_is_said_by_wal_writable_and_passes) {
+TEST("recovery.5", 0, full_disk_under_a_log_on_the_loop_is_said_by_wal_writable_and_passes) {
     struct loop_world loop = {0};
     struct world *world = &loop.world;
     world_init(world, harness_tmpdir(), 1);
@@ -364,7 +366,7 @@ static void let_the_sync_end(struct world *world) {
         env_run(world->env);
 }
 
-TEST("2.3", 1, blocking_sync_writes_and_then_asks_the_disk_to_sync) {
+TEST("group-commit.3", 1, blocking_sync_writes_and_then_asks_the_disk_to_sync) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -383,7 +385,7 @@ TEST("2.3", 1, blocking_sync_writes_and_then_asks_the_disk_to_sync) {
     world_deinit(&world);
 }
 
-TEST("2.3", 1, blocking_sync_covers_every_segment_it_wrote_to) {
+TEST("group-commit.3", 1, blocking_sync_covers_every_segment_it_wrote_to) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -398,7 +400,7 @@ TEST("2.3", 1, blocking_sync_covers_every_segment_it_wrote_to) {
 }
 
 /* The report of a sync comes in a later step of the loop: until env_run, the first one runs. */
-TEST("2.4", 0, second_sync_is_not_started_while_one_runs) {
+TEST("group-commit.4", 0, second_sync_is_not_started_while_one_runs) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -444,7 +446,7 @@ static void append_text(struct world *world, const char *text) {
 }
 
 /* The lesson's table, line by line. */
-TEST("2.4", 0, positions_move_as_in_the_example_of_the_lesson) {
+TEST("group-commit.4", 0, positions_move_as_in_the_example_of_the_lesson) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -469,7 +471,7 @@ TEST("2.4", 0, positions_move_as_in_the_example_of_the_lesson) {
     world_deinit(&world);
 }
 
-TEST("2.4", 1, blocking_sync_does_not_take_a_sync_that_still_runs_for_done) {
+TEST("group-commit.4", 1, blocking_sync_does_not_take_a_sync_that_still_runs_for_done) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -488,7 +490,7 @@ TEST("2.4", 1, blocking_sync_does_not_take_a_sync_that_still_runs_for_done) {
 }
 
 /* The power fails after the first of two syncs. */
-TEST("2.4", 1, flush_syncs_the_oldest_segment_first) {
+TEST("group-commit.4", 1, flush_syncs_the_oldest_segment_first) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -529,7 +531,7 @@ static void stop_when_removed(void *arg) {
         env_stop(env);
 }
 
-TEST("4.3", 0, segment_is_removed_only_after_the_sync_that_runs_on_it) {
+TEST("truncation.3", 0, segment_is_removed_only_after_the_sync_that_runs_on_it) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -549,7 +551,7 @@ TEST("4.3", 0, segment_is_removed_only_after_the_sync_that_runs_on_it) {
     world_deinit(&world);
 }
 
-TEST("2.3", 5, failed_sync_is_fatal_and_never_retried) {
+TEST("group-commit.3", 5, failed_sync_is_fatal_and_never_retried) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -569,7 +571,7 @@ TEST("2.3", 5, failed_sync_is_fatal_and_never_retried) {
     world_deinit(&world);
 }
 
-TEST("2.3", 5, sync_that_fails_ends_the_node_though_nobody_asks_why) {
+TEST("group-commit.3", 5, sync_that_fails_ends_the_node_though_nobody_asks_why) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -582,7 +584,7 @@ TEST("2.3", 5, sync_that_fails_ends_the_node_though_nobody_asks_why) {
     world_deinit(&world);
 }
 
-TEST("2.4", 5, failed_write_is_never_retried) {
+TEST("group-commit.4", 5, failed_write_is_never_retried) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);
@@ -598,7 +600,7 @@ TEST("2.4", 5, failed_write_is_never_retried) {
     world_deinit(&world);
 }
 
-TEST("3.5", 0, full_disk_is_told_before_the_log_is_harmed) {
+TEST("recovery.5", 0, full_disk_is_told_before_the_log_is_harmed) {
     struct world world;
     world_init(&world, harness_tmpdir(), 1);
     assert_ok(open_world(&world), &world.error);

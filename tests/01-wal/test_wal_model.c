@@ -58,7 +58,7 @@ static void draw_batch(struct drawn_batch *batch) {
                 checksum64(slice_of(bytes + 16, 24 + batch->header.body_bytes), batch->position));
 }
 
-PROPERTY_TEST("2.1", 0, sealed_batch_has_the_documented_bytes, 300) {
+PROPERTY_TEST("group-commit.1", 0, sealed_batch_has_the_documented_bytes, 300) {
     struct drawn_batch expected;
     draw_batch(&expected);
     uint8_t batch[sizeof(expected.bytes)];
@@ -76,7 +76,7 @@ PROPERTY_TEST("2.1", 0, sealed_batch_has_the_documented_bytes, 300) {
                  "the checksum at byte 8 is not that of the finished batch");
 }
 
-PROPERTY_TEST("3.1", 0, only_a_complete_and_unchanged_batch_is_decoded, 2000) {
+PROPERTY_TEST("recovery.1", 0, only_a_complete_and_unchanged_batch_is_decoded, 2000) {
     struct drawn_batch batch;
     draw_batch(&batch);
     size_t size = HEADER + batch.header.body_bytes, len = size + draw_below(9);
@@ -192,7 +192,7 @@ static void expect_durable(struct fixture *f, uint64_t base, uint64_t position,
                  (uintmax_t)position);
 }
 
-PROPERTY_TEST("2.4", 0, random_appends_and_syncs_keep_positions_and_records, 100) {
+PROPERTY_TEST("group-commit.4", 0, random_appends_and_syncs_keep_positions_and_records, 100) {
     struct fixture f;
     struct env *real = setup_faulty(&f);
     f.options.unsynced_max_bytes = 1; /* wal_writable then shows whether pending_bytes is 0 */
@@ -380,7 +380,7 @@ static void expect_recovered(struct fixture *f, struct killed_log *log) {
     expect_cut_and_durable(f, log);
 }
 
-PROPERTY_TEST("3.5", 2, random_log_is_replayed_cut_or_reported_as_corrupt, 400) {
+PROPERTY_TEST("recovery.5", 2, random_log_is_replayed_cut_or_reported_as_corrupt, 400) {
     struct killed_log log = {.segments = 1, .marked = true};
     log.base = SEGMENT * draw_u64(0, UINT64_C(1) << 30);
     log.sequence = draw_u64(1, UINT64_C(1) << 40);
@@ -412,7 +412,8 @@ PROPERTY_TEST("3.5", 2, random_log_is_replayed_cut_or_reported_as_corrupt, 400) 
 
 /* ---- truncation ----------------------------------------------------------------------------- */
 
-EXHAUSTIVE_TEST("4.3", 1, truncation_removes_exactly_the_synced_segments_below_the_position) {
+EXHAUSTIVE_TEST("truncation.3", 1,
+                truncation_removes_exactly_the_synced_segments_below_the_position) {
     struct fixture f;
     struct env *real = setup_faulty(&f);
     assert_ok(open_wal(&f), &f.error);

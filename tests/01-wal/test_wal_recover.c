@@ -24,7 +24,7 @@ static struct slice make_batch(uint8_t out[BATCH_BYTES]) {
     return slice_of(out, BATCH_BYTES);
 }
 
-TEST("3.1", 0, whole_batch_is_known_by_its_number_its_synced_position_and_its_length) {
+TEST("recovery.1", 0, whole_batch_is_known_by_its_number_its_synced_position_and_its_length) {
     uint8_t bytes[BATCH_BYTES];
     struct wal_batch_header header = {0};
     if (!wal_batch_decode(make_batch(bytes), SALT, POSITION, &header))
@@ -36,7 +36,7 @@ TEST("3.1", 0, whole_batch_is_known_by_its_number_its_synced_position_and_its_le
     if (header.body_bytes != 14) fail_msg("the body has 14 bytes, not %u", header.body_bytes);
 }
 
-TEST("3.1", 0, batch_of_which_the_end_is_missing_is_not_whole) {
+TEST("recovery.1", 0, batch_of_which_the_end_is_missing_is_not_whole) {
     uint8_t bytes[BATCH_BYTES];
     struct wal_batch_header header;
     struct slice batch = make_batch(bytes);
@@ -46,7 +46,7 @@ TEST("3.1", 0, batch_of_which_the_end_is_missing_is_not_whole) {
                      len);
 }
 
-TEST("3.1", 0, batch_of_another_segment_or_from_another_place_is_none_of_ours) {
+TEST("recovery.1", 0, batch_of_another_segment_or_from_another_place_is_none_of_ours) {
     uint8_t bytes[BATCH_BYTES];
     struct wal_batch_header header;
     struct slice batch = make_batch(bytes);
@@ -56,7 +56,7 @@ TEST("3.1", 0, batch_of_another_segment_or_from_another_place_is_none_of_ours) {
         fail_msg("a batch that was written to position 640 was taken for one at 648");
 }
 
-TEST("3.1", 0, batch_with_a_flipped_byte_is_not_whole) {
+TEST("recovery.1", 0, batch_with_a_flipped_byte_is_not_whole) {
     uint8_t bytes[BATCH_BYTES];
     struct wal_batch_header header;
     struct slice batch = make_batch(bytes);
@@ -81,7 +81,7 @@ static enum status refuse_basalt(void *arg, uint64_t position, uint8_t type, str
     return STATUS_OK;
 }
 
-TEST("3.2", 0, records_are_handed_over_in_order_until_the_owner_refuses_one) {
+TEST("recovery.2", 0, records_are_handed_over_in_order_until_the_owner_refuses_one) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -136,7 +136,7 @@ static void three_batches(struct fixture *f) {
     close_wal(f);
 }
 
-TEST("3.4", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_offset) {
+TEST("recovery.4", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_offset) {
     struct fixture f;
     three_batches(&f);
     flip_byte(&f, 0, 568 + WAL_BATCH_HEADER_BYTES + WAL_RECORD_HEADER_BYTES + 2);
@@ -144,7 +144,7 @@ TEST("3.4", 2, flipped_byte_below_the_synced_position_is_reported_with_file_and_
     teardown(&f);
 }
 
-TEST("3.4", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
+TEST("recovery.4", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -159,7 +159,7 @@ TEST("3.4", 2, damage_in_an_earlier_segment_is_found_from_a_later_one) {
     teardown(&f);
 }
 
-TEST("3.4", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corruption) {
+TEST("recovery.4", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corruption) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -173,7 +173,7 @@ TEST("3.4", 3, marker_turns_damage_in_the_last_batch_from_a_torn_tail_into_corru
 
 /* ---- what was replayed ---------------------------------------------------------------------- */
 
-TEST("3.3", 1, records_that_were_synced_are_replayed_in_order_at_their_positions) {
+TEST("recovery.3", 1, records_that_were_synced_are_replayed_in_order_at_their_positions) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -190,7 +190,7 @@ TEST("3.3", 1, records_that_were_synced_are_replayed_in_order_at_their_positions
     teardown(&f);
 }
 
-TEST("3.3", 4, log_goes_on_where_it_ended_in_any_segment) {
+TEST("recovery.3", 4, log_goes_on_where_it_ended_in_any_segment) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -213,7 +213,7 @@ TEST("3.3", 4, log_goes_on_where_it_ended_in_any_segment) {
     teardown(&f);
 }
 
-TEST("3.4", 3, log_that_was_closed_without_a_marker_gets_one_and_no_second) {
+TEST("recovery.4", 3, log_that_was_closed_without_a_marker_gets_one_and_no_second) {
     struct fixture f;
     three_batches(&f);
     reopen(&f);
@@ -240,7 +240,7 @@ static void append_and_be_killed(struct fixture *f, struct env *faulty, const ch
     env_fault_clear(faulty);
 }
 
-TEST("3.3", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_after) {
+TEST("recovery.3", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_after) {
     struct fixture f;
     setup(&f);
     struct env *real = f.env;
@@ -262,7 +262,7 @@ TEST("3.3", 1, what_was_replayed_after_a_kill_survives_a_power_failure_right_aft
     teardown(&f);
 }
 
-TEST("3.3", 0, record_larger_than_a_segment_gets_one_of_its_own_size) {
+TEST("recovery.3", 0, record_larger_than_a_segment_gets_one_of_its_own_size) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -283,7 +283,7 @@ TEST("3.3", 0, record_larger_than_a_segment_gets_one_of_its_own_size) {
     teardown(&f);
 }
 
-TEST("3.4", 2, flipped_byte_anywhere_in_a_synced_batch_is_corruption_never_a_cut) {
+TEST("recovery.4", 2, flipped_byte_anywhere_in_a_synced_batch_is_corruption_never_a_cut) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -305,7 +305,7 @@ TEST("3.4", 2, flipped_byte_anywhere_in_a_synced_batch_is_corruption_never_a_cut
 
 /* ---- the cut -------------------------------------------------------------------------------- */
 
-TEST("3.5", 2, torn_tail_is_cut_and_what_follows_the_cut_survives) {
+TEST("recovery.5", 2, torn_tail_is_cut_and_what_follows_the_cut_survives) {
     struct fixture f;
     three_batches(&f);
     flip_byte(&f, 0, 624 + WAL_BATCH_HEADER_BYTES + WAL_RECORD_HEADER_BYTES);
@@ -319,7 +319,7 @@ TEST("3.5", 2, torn_tail_is_cut_and_what_follows_the_cut_survives) {
     teardown(&f);
 }
 
-TEST("3.5", 2, torn_tail_of_a_later_segment_is_cut_there) {
+TEST("recovery.5", 2, torn_tail_of_a_later_segment_is_cut_there) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -353,7 +353,7 @@ static void tear_the_second_of_four_segments(struct fixture *f) {
     flip_byte(f, FIXTURE_SEGMENT_BYTES, positions[1] - FIXTURE_SEGMENT_BYTES);
 }
 
-TEST("3.5", 2, segments_behind_a_torn_batch_are_dropped_with_it) {
+TEST("recovery.5", 2, segments_behind_a_torn_batch_are_dropped_with_it) {
     struct fixture f;
     char path[600];
     setup(&f);
@@ -393,7 +393,7 @@ static bool crash_while_cutting(uint64_t at) {
     return crashed;
 }
 
-TEST("3.5", 4, crash_while_the_tail_is_cut_leaves_no_gap_between_segments) {
+TEST("recovery.5", 4, crash_while_the_tail_is_cut_leaves_no_gap_between_segments) {
     uint64_t at = 0;
     while (crash_while_cutting(at))
         at++;
@@ -412,7 +412,7 @@ static int count_segments(struct fixture *f) {
 
 /* A disk may store unsynced changes of a directory in any order, so two of them can leave a gap.
  * The faulty disk keeps their order, so this counts them. */
-TEST("3.5", 4, each_removal_of_a_segment_is_durable_before_the_next) {
+TEST("recovery.5", 4, each_removal_of_a_segment_is_durable_before_the_next) {
     bool crashed = true;
     for (uint64_t at = 0; crashed; at++) {
         struct fixture f;
@@ -438,7 +438,7 @@ TEST("3.5", 4, each_removal_of_a_segment_is_durable_before_the_next) {
     }
 }
 
-EXHAUSTIVE_TEST("3.5", 4, log_does_not_open_if_its_tail_cannot_be_zeroed_or_synced) {
+EXHAUSTIVE_TEST("recovery.5", 4, log_does_not_open_if_its_tail_cannot_be_zeroed_or_synced) {
     bool write_fails = draw_bool();
     struct fixture f;
     three_batches(&f);
@@ -494,7 +494,7 @@ static uint64_t one_batch(struct fixture *f) {
     return end;
 }
 
-TEST("3.4", 2, search_goes_on_past_valid_and_invalid_batches) {
+TEST("recovery.4", 2, search_goes_on_past_valid_and_invalid_batches) {
     struct fixture f;
     setup(&f);
     uint64_t second = one_batch(&f);
@@ -510,7 +510,7 @@ TEST("3.4", 2, search_goes_on_past_valid_and_invalid_batches) {
     teardown(&f);
 }
 
-TEST("3.5", 4, batch_that_does_not_follow_on_is_not_replayed) {
+TEST("recovery.5", 4, batch_that_does_not_follow_on_is_not_replayed) {
     struct fixture f;
     setup(&f);
     uint64_t end = one_batch(&f);
@@ -521,7 +521,7 @@ TEST("3.5", 4, batch_that_does_not_follow_on_is_not_replayed) {
     teardown(&f);
 }
 
-TEST("3.5", 4, batch_behind_a_torn_one_does_not_come_back_to_life) {
+TEST("recovery.5", 4, batch_behind_a_torn_one_does_not_come_back_to_life) {
     struct fixture f;
     setup(&f);
     uint64_t end = one_batch(&f);
@@ -557,7 +557,7 @@ static void count_sync(void *arg, uint64_t synced) {
     if (++idle->syncs == 2) env_stop(idle->f.env);
 }
 
-TEST("3.6", 3, idle_log_writes_its_marker_and_then_nothing_more) {
+TEST("recovery.6", 3, idle_log_writes_its_marker_and_then_nothing_more) {
     struct idle idle = {0};
     struct fixture *f = &idle.f;
     setup(f);

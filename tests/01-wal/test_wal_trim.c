@@ -22,7 +22,7 @@ static void expect_records(struct fixture *f, const char *text, const char *what
                  (const char *)f->text.data);
 }
 
-TEST("4.3", 0, segments_below_the_position_go_and_the_one_that_holds_it_stays) {
+TEST("truncation.3", 0, segments_below_the_position_go_and_the_one_that_holds_it_stays) {
     struct fixture f;
     uint64_t positions[3];
     char path[600];
@@ -37,7 +37,7 @@ TEST("4.3", 0, segments_below_the_position_go_and_the_one_that_holds_it_stays) {
     teardown(&f);
 }
 
-TEST("4.3", 0, segment_that_is_being_written_never_goes) {
+TEST("truncation.3", 0, segment_that_is_being_written_never_goes) {
     struct fixture f;
     uint64_t positions[3];
     three_segments(&f, positions);
@@ -49,7 +49,7 @@ TEST("4.3", 0, segment_that_is_being_written_never_goes) {
     teardown(&f);
 }
 
-TEST("4.3", 1, segment_that_is_not_synced_stays) {
+TEST("truncation.3", 1, segment_that_is_not_synced_stays) {
     struct fixture f;
     uint64_t positions[3];
     three_segments(&f, positions);
@@ -61,7 +61,7 @@ TEST("4.3", 1, segment_that_is_not_synced_stays) {
     teardown(&f);
 }
 
-TEST("4.3", 0, segment_that_ends_exactly_at_the_synced_position_is_removed) {
+TEST("truncation.3", 0, segment_that_ends_exactly_at_the_synced_position_is_removed) {
     /* One batch with this record, followed by the marker, fills the first segment exactly. */
     enum {
         PAYLOAD_BYTES = FIXTURE_SEGMENT_BYTES - WAL_SEGMENT_DATA_OFFSET -
@@ -83,7 +83,7 @@ TEST("4.3", 0, segment_that_ends_exactly_at_the_synced_position_is_removed) {
     teardown(&f);
 }
 
-TEST("4.3", 1, log_runs_on_over_many_segments_and_truncation_removes_the_oldest) {
+TEST("truncation.3", 1, log_runs_on_over_many_segments_and_truncation_removes_the_oldest) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);
@@ -117,7 +117,7 @@ static void write_preamble(void *arg, struct wal *wal) {
     ++*(int *)arg;
 }
 
-TEST("4.3", 0, every_new_segment_opens_with_the_preamble) {
+TEST("truncation.3", 0, every_new_segment_opens_with_the_preamble) {
     struct fixture f;
     setup(&f);
     assert_ok(open_wal(&f), &f.error);

@@ -7,12 +7,12 @@
 
 /* A test of an engine belongs to the step of the chapter at which that engine is complete. An LSM
  * tree answers at step 4; a suite whose work lets it compact says "5" before it includes this. */
-#define MEM_STEP "1"
+#define MEM_STEP "interface"
 #ifndef LSM_STEP
-#define LSM_STEP "4"
+#define LSM_STEP "manifest"
 #endif
-#define BTREE_STEP "7"
-#define ROCKSDB_STEP "8"
+#define BTREE_STEP "copy-on-write"
+#define ROCKSDB_STEP "rocksdb"
 
 /* The test once for each kind that does its I/O through env. */
 #define TESTS_OF_OURS(invariant, name)                                                             \

@@ -57,7 +57,7 @@ static void expect_lengths(struct slice *rest, const char *key, unsigned shared,
     *rest = slice_of(reader.data, reader.len);
 }
 
-TEST("2", 0, block_grows_as_in_the_example_of_the_lesson) {
+TEST("sstables", 0, block_grows_as_in_the_example_of_the_lesson) {
     static const char *const stones[][2] = {
         {"granite", "hard"}, {"granodiorite", "hard, too"}, {"gravel", "loose"}, {"slate", "flat"}};
     struct block_builder builder;
@@ -77,7 +77,7 @@ TEST("2", 0, block_grows_as_in_the_example_of_the_lesson) {
     block_builder_deinit(&builder);
 }
 
-TEST("2", 2, every_sixteenth_entry_stores_its_whole_key) {
+TEST("sstables", 2, every_sixteenth_entry_stores_its_whole_key) {
     struct block_builder builder;
     build_block(&builder, 33);
     struct slice entries = buf_slice(&builder.bytes), restarts = buf_slice(&builder.restarts);
@@ -94,7 +94,7 @@ TEST("2", 2, every_sixteenth_entry_stores_its_whole_key) {
     block_builder_deinit(&builder);
 }
 
-TEST("2", 1, block_gives_back_its_entries_both_ways_for_any_number_of_them) {
+TEST("sstables", 1, block_gives_back_its_entries_both_ways_for_any_number_of_them) {
     static const size_t counts[] = {0, 1, 2, 15, 16, 17, 32, 33, 100};
     for (size_t c = 0; c < ARRAY_LEN(counts); c++) {
         struct block_builder builder;
@@ -117,7 +117,7 @@ TEST("2", 1, block_gives_back_its_entries_both_ways_for_any_number_of_them) {
     }
 }
 
-TEST("2", 1, block_finds_the_nearest_key_on_either_side) {
+TEST("sstables", 1, block_finds_the_nearest_key_on_either_side) {
     enum { COUNT = 50 };
     struct block_builder builder;
     struct block_iterator it = {0};
@@ -138,7 +138,7 @@ TEST("2", 1, block_finds_the_nearest_key_on_either_side) {
     block_builder_deinit(&builder);
 }
 
-TEST("2", 0, keys_that_begin_alike_take_less_room) {
+TEST("sstables", 0, keys_that_begin_alike_take_less_room) {
     struct block_builder builder;
     build_block(&builder, 100);
     size_t plain = 100 * (8 + INTERNAL_KEY_TRAILER_BYTES + sizeof(size_t) + 3);
@@ -149,7 +149,7 @@ TEST("2", 0, keys_that_begin_alike_take_less_room) {
     block_builder_deinit(&builder);
 }
 
-TEST("2", 3, no_damage_to_a_block_leads_outside_it) {
+TEST("sstables", 3, no_damage_to_a_block_leads_outside_it) {
     struct block_builder builder;
     struct prng prng;
     build_block(&builder, 40);
@@ -200,7 +200,8 @@ static void add_in_the_documented_format(struct buf *out, struct slice previous,
     buf_append_slice(out, value);
 }
 
-PROPERTY_TEST("2", 1, random_block_has_the_documented_bytes_and_every_seek_finds_its_entry, 100) {
+PROPERTY_TEST("sstables", 1, random_block_has_the_documented_bytes_and_every_seek_finds_its_entry,
+              100) {
     static const uint8_t zeros[300];
     size_t prefix_bytes = (size_t)draw_u64(0, 200), letters[100], count = 0;
     struct block_builder builder;

@@ -17,7 +17,7 @@ static bool has(struct block_cache *cache, uint64_t offset) {
     return block != NULL;
 }
 
-TEST("2", 3, cache_keeps_its_bound_and_lets_the_least_recently_used_go) {
+TEST("sstables", 3, cache_keeps_its_bound_and_lets_the_least_recently_used_go) {
     struct block_cache *cache = block_cache_new(20000);
     for (uint64_t i = 0; i < 1000; i++) {
         insert(cache, i);
@@ -30,7 +30,7 @@ TEST("2", 3, cache_keeps_its_bound_and_lets_the_least_recently_used_go) {
     block_cache_free(cache);
 }
 
-TEST("2", 3, block_larger_than_the_cache_stays_until_the_next_one_comes) {
+TEST("sstables", 3, block_larger_than_the_cache_stays_until_the_next_one_comes) {
     struct block_cache *cache = block_cache_new(500);
     insert(cache, 1);
     if (!has(cache, 1))
@@ -40,7 +40,7 @@ TEST("2", 3, block_larger_than_the_cache_stays_until_the_next_one_comes) {
     block_cache_free(cache);
 }
 
-TEST("2", 3, block_that_a_reader_holds_outlives_its_eviction) {
+TEST("sstables", 3, block_that_a_reader_holds_outlives_its_eviction) {
     struct block_cache *cache = block_cache_new(5000);
     insert(cache, 1);
     struct cached_block *held = block_cache_find(cache, 1, 1);
@@ -52,7 +52,7 @@ TEST("2", 3, block_that_a_reader_holds_outlives_its_eviction) {
     block_cache_free(cache);
 }
 
-TEST("2", 2, shelf_over_its_limit_frees_what_it_is_given) {
+TEST("sstables", 2, shelf_over_its_limit_frees_what_it_is_given) {
     struct block_shelf shelf = {.limit_bytes = 3000};
     struct block_cache *cache = block_cache_new(100000);
     for (uint64_t i = 0; i < 10; i++) {
@@ -66,7 +66,7 @@ TEST("2", 2, shelf_over_its_limit_frees_what_it_is_given) {
 }
 
 /* Blocks cost one to four units, so the cache is often exactly full. */
-PROPERTY_TEST("2", 3, cache_agrees_with_a_list_in_order_of_use, 300) {
+PROPERTY_TEST("sstables", 3, cache_agrees_with_a_list_in_order_of_use, 300) {
     enum { UNIT = 1024, NAMES = 300 };
     struct {
         uint64_t name;

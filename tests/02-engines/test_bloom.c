@@ -18,7 +18,7 @@ static void build_filter(struct buf *filter) {
     mem_free(hashes);
 }
 
-TEST("2", 1, filter_never_denies_a_key_that_was_added) {
+TEST("sstables", 1, filter_never_denies_a_key_that_was_added) {
     struct buf filter = BUF_INIT;
     build_filter(&filter);
     for (uint64_t i = 0; i < FILTER_KEYS; i++)
@@ -28,7 +28,7 @@ TEST("2", 1, filter_never_denies_a_key_that_was_added) {
     buf_deinit(&filter);
 }
 
-TEST("2", 1, filter_of_any_number_of_keys_denies_none_of_them) {
+TEST("sstables", 1, filter_of_any_number_of_keys_denies_none_of_them) {
     uint64_t hashes[130];
     for (uint64_t i = 0; i < 130; i++)
         hashes[i] = hash_of_number(i);
@@ -43,7 +43,7 @@ TEST("2", 1, filter_of_any_number_of_keys_denies_none_of_them) {
     }
 }
 
-TEST("2", 2, filter_denies_ninety_eight_of_a_hundred_other_keys) {
+TEST("sstables", 2, filter_denies_ninety_eight_of_a_hundred_other_keys) {
     struct buf filter = BUF_INIT;
     uint64_t wrong = 0;
     build_filter(&filter);
@@ -56,7 +56,7 @@ TEST("2", 2, filter_denies_ninety_eight_of_a_hundred_other_keys) {
     buf_deinit(&filter);
 }
 
-TEST("2", 3, bytes_that_are_no_filter_deny_nothing) {
+TEST("sstables", 3, bytes_that_are_no_filter_deny_nothing) {
     if (!bloom_may_contain(SLICE_EMPTY, 1)) fail_msg("an empty filter reports a key as absent");
     if (!bloom_may_contain(SLICE_LITERAL("\0\0\0"), 1))
         fail_msg("a malformed filter (0 probes) reports a key as absent");
@@ -65,7 +65,7 @@ TEST("2", 3, bytes_that_are_no_filter_deny_nothing) {
 }
 
 /* All bits are set but one, so every probe decides in some case. */
-PROPERTY_TEST("2", 1, filter_denies_a_key_exactly_if_a_probed_bit_is_clear, 3000) {
+PROPERTY_TEST("sstables", 1, filter_denies_a_key_exactly_if_a_probed_bit_is_clear, 3000) {
     enum { PROBES_MAX = 30 };
     uint8_t filter[41];
     size_t bytes = 1 + draw_below(40), bits = 8 * bytes;

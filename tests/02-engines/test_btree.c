@@ -104,7 +104,7 @@ static void expect_child(const uint8_t *branch, const char *key, size_t expected
                  index, expected);
 }
 
-TEST("6", 2, key_belongs_to_the_child_between_its_separators) {
+TEST("btree", 2, key_belongs_to_the_child_between_its_separators) {
     uint8_t branch[BTREE_PAGE_BYTES], cell[BTREE_CELL_MAX];
     static const char *const keys[] = {"", "f", "m"};
     btree_page_init(branch, BTREE_BRANCH, 1, 5, 1);
@@ -128,7 +128,7 @@ static void expect_separator(const char *expected, const char *left, const char 
                  (int)found.len, (const char *)found.data, expected);
 }
 
-TEST("6", 4, separator_is_the_shortest_that_is_above_the_left_key) {
+TEST("btree", 4, separator_is_the_shortest_that_is_above_the_left_key) {
     expect_separator("g", "basalt", "garnet");
     expect_separator("gr", "garnet", "granite");
     expect_separator("grani", "gran", "granite");
@@ -173,13 +173,13 @@ static void expect_split(const char *there, char added, size_t place) {
     teardown(&s);
 }
 
-TEST("6", 2, split_keeps_every_cell_and_their_order) {
+TEST("btree", 2, split_keeps_every_cell_and_their_order) {
     expect_split("bdfh", 'a', 0);
     expect_split("bdfh", 'e', 2);
     expect_split("bdfh", 'i', 4);
 }
 
-TEST("6", 2, every_key_is_found_after_every_split) {
+TEST("btree", 2, every_key_is_found_after_every_split) {
     struct shelf s;
     setup(&s, false);
     enum { MANY = 600 };
@@ -210,17 +210,17 @@ static void fill_in_order(uint32_t count, uint32_t first, uint32_t stride) {
     teardown(&s);
 }
 
-TEST("6", 1, tree_of_several_levels_grows_from_ascending_keys) { fill_in_order(20000, 0, 1); }
+TEST("btree", 1, tree_of_several_levels_grows_from_ascending_keys) { fill_in_order(20000, 0, 1); }
 
-TEST("6", 1, tree_of_several_levels_grows_from_descending_keys) {
+TEST("btree", 1, tree_of_several_levels_grows_from_descending_keys) {
     fill_in_order(20000, 19999, 19999);
 }
 
-TEST("6", 1, tree_of_several_levels_grows_from_keys_in_random_order) {
+TEST("btree", 1, tree_of_several_levels_grows_from_keys_in_random_order) {
     fill_in_order(20000, 0, 7919);
 }
 
-TEST("6", 3, split_leaves_enough_on_both_pages_whatever_the_lengths) {
+TEST("btree", 3, split_leaves_enough_on_both_pages_whatever_the_lengths) {
     struct shelf s;
     setup(&s, false);
     static const size_t lens[] = {0, 900, 3, 500, 980, 40, 700, 1};
@@ -234,7 +234,7 @@ TEST("6", 3, split_leaves_enough_on_both_pages_whatever_the_lengths) {
     teardown(&s);
 }
 
-TEST("6", 2, value_is_replaced_in_its_place) {
+TEST("btree", 2, value_is_replaced_in_its_place) {
     struct shelf s;
     setup(&s, false);
     for (uint32_t i = 0; i < 2000; i++)
@@ -252,7 +252,7 @@ TEST("6", 2, value_is_replaced_in_its_place) {
     teardown(&s);
 }
 
-TEST("6", 4, separators_are_as_short_as_can_be) {
+TEST("btree", 4, separators_are_as_short_as_can_be) {
     struct shelf s;
     struct btree_ref root;
     setup(&s, false);
@@ -271,7 +271,7 @@ TEST("6", 4, separators_are_as_short_as_can_be) {
     teardown(&s);
 }
 
-TEST("6", 2, keys_that_are_prefixes_of_one_another_stay_apart) {
+TEST("btree", 2, keys_that_are_prefixes_of_one_another_stay_apart) {
     struct shelf s;
     setup(&s, false);
     uint8_t bytes[300] = {0};
@@ -321,7 +321,7 @@ static void end_walk(struct shelf *s, struct engine_iterator *it) {
     teardown(s);
 }
 
-TEST("6", 2, walk_meets_every_key_once_in_both_directions) {
+TEST("btree", 2, walk_meets_every_key_once_in_both_directions) {
     struct shelf s;
     struct engine_iterator *it = begin_walk(&s, NULL);
     uint32_t number = 0;
@@ -338,7 +338,7 @@ TEST("6", 2, walk_meets_every_key_once_in_both_directions) {
     end_walk(&s, it);
 }
 
-TEST("6", 2, seek_finds_the_nearest_key_on_its_side_at_every_place) {
+TEST("btree", 2, seek_finds_the_nearest_key_on_its_side_at_every_place) {
     struct shelf s;
     struct engine_iterator *it = begin_walk(&s, NULL);
     for (uint32_t number = 0; number < 2 * WALKED; number++) {
@@ -351,7 +351,7 @@ TEST("6", 2, seek_finds_the_nearest_key_on_its_side_at_every_place) {
     end_walk(&s, it);
 }
 
-TEST("6", 2, walk_turns_round_at_every_key) {
+TEST("btree", 2, walk_turns_round_at_every_key) {
     struct shelf s;
     struct engine_iterator *it = begin_walk(&s, NULL);
     assert_true(engine_iterator_seek_first(it));
@@ -365,7 +365,7 @@ TEST("6", 2, walk_turns_round_at_every_key) {
     end_walk(&s, it);
 }
 
-TEST("6", 2, walk_ends_at_its_bounds_wherever_they_lie) {
+TEST("btree", 2, walk_ends_at_its_bounds_wherever_they_lie) {
     struct shelf s;
     setup(&s, false);
     for (uint32_t number = 0; number < 1000; number++)
@@ -452,7 +452,7 @@ static void random_change(struct shelf *s, struct tree_model *model, int step, u
     }
 }
 
-RANDOM_TEST("7", 3, tree_keeps_its_invariants_through_every_random_change) {
+RANDOM_TEST("copy-on-write", 3, tree_keeps_its_invariants_through_every_random_change) {
     TEST_LIMIT(60000);
     struct shelf s;
     struct tree_model model;
@@ -474,7 +474,7 @@ RANDOM_TEST("7", 3, tree_keeps_its_invariants_through_every_random_change) {
     teardown(&s);
 }
 
-TEST("7", 3, tree_of_several_levels_shrinks_to_nothing) {
+TEST("copy-on-write", 3, tree_of_several_levels_shrinks_to_nothing) {
     struct shelf s;
     setup(&s, true);
     enum { MANY = 20000 };
@@ -492,7 +492,7 @@ TEST("7", 3, tree_of_several_levels_shrinks_to_nothing) {
     teardown(&s);
 }
 
-TEST("7", 3, pages_that_were_emptied_are_given_back) {
+TEST("copy-on-write", 3, pages_that_were_emptied_are_given_back) {
     struct shelf s;
     setup(&s, true);
     for (uint32_t i = 0; i < 10000; i++)
@@ -508,7 +508,7 @@ TEST("7", 3, pages_that_were_emptied_are_given_back) {
     teardown(&s);
 }
 
-TEST("7", 3, value_that_shrinks_does_not_leave_its_page_nearly_empty) {
+TEST("copy-on-write", 3, value_that_shrinks_does_not_leave_its_page_nearly_empty) {
     struct shelf s;
     setup(&s, true);
     for (uint32_t i = 0; i < 2000; i++)
@@ -524,7 +524,7 @@ TEST("7", 3, value_that_shrinks_does_not_leave_its_page_nearly_empty) {
 
 /* ---- what is too long for a cell ------------------------------------------------------------ */
 
-TEST("7", 0, long_keys_and_values_come_back_and_their_pages_are_freed) {
+TEST("copy-on-write", 0, long_keys_and_values_come_back_and_their_pages_are_freed) {
     struct shelf s;
     setup(&s, true);
     static const size_t lens[] = {995, 996, 997, 4063, 4064, 4065, 8128, 100000};
@@ -551,7 +551,7 @@ TEST("7", 0, long_keys_and_values_come_back_and_their_pages_are_freed) {
 
 /* ---- the lesson's example, and models ------------------------------------------------------- */
 
-TEST("6", 2, tree_grows_as_in_the_example_of_the_lesson) {
+TEST("btree", 2, tree_grows_as_in_the_example_of_the_lesson) {
     static const char *const keys[] = {"slate",  "agate",  "basalt",  "chalk",  "flint",
                                        "marble", "garnet", "granite", "gypsum", "quartz"};
     static const size_t leaves[] = {1, 1, 1, 1, 1, 2, 2, 2, 3, 3};
@@ -568,7 +568,7 @@ TEST("6", 2, tree_grows_as_in_the_example_of_the_lesson) {
     teardown(&s);
 }
 
-PROPERTY_TEST("6", 4, separator_of_any_two_keys_is_the_shortest_prefix_above_the_left, 1000) {
+PROPERTY_TEST("btree", 4, separator_of_any_two_keys_is_the_shortest_prefix_above_the_left, 1000) {
     struct buf keys[2] = {BUF_INIT, BUF_INIT};
     struct slice common = draw_slice(3, NULL);
     for (int i = 0; i < 2; i++) {
@@ -594,7 +594,7 @@ static struct slice long_key(struct shelf *s, size_t number) {
     return buf_slice(&s->key);
 }
 
-PROPERTY_TEST("6", 2, random_puts_keep_the_invariants_and_a_scan_meets_every_key, 25) {
+PROPERTY_TEST("btree", 2, random_puts_keep_the_invariants_and_a_scan_meets_every_key, 25) {
     enum { NUMBERS = 400 };
     size_t lens[NUMBERS] = {0}; /* 0: absent */
     struct shelf s;

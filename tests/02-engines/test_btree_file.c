@@ -138,7 +138,7 @@ static void release(struct shelf *s, struct held *held) {
     held->view = NULL;
 }
 
-RANDOM_TEST("7", 2, views_keep_their_trees_and_every_page_stays_accounted_for) {
+RANDOM_TEST("copy-on-write", 2, views_keep_their_trees_and_every_page_stays_accounted_for) {
     TEST_LIMIT(60000);
     struct shelf s;
     struct model model;
@@ -168,7 +168,7 @@ RANDOM_TEST("7", 2, views_keep_their_trees_and_every_page_stays_accounted_for) {
     teardown(&s);
 }
 
-TEST("7", 1, page_that_a_view_sees_is_never_changed) {
+TEST("copy-on-write", 1, page_that_a_view_sees_is_never_changed) {
     struct shelf s;
     struct model model;
     setup(&s);
@@ -200,7 +200,7 @@ static void overwrite_some(struct shelf *s) {
     }
 }
 
-TEST("7", 2, file_does_not_grow_while_its_content_does_not) {
+TEST("copy-on-write", 2, file_does_not_grow_while_its_content_does_not) {
     TEST_LIMIT(60000);
     struct shelf s;
     setup(&s);
@@ -217,7 +217,7 @@ TEST("7", 2, file_does_not_grow_while_its_content_does_not) {
     teardown(&s);
 }
 
-TEST("7", 3, free_list_of_several_pages_survives_a_restart) {
+TEST("copy-on-write", 3, free_list_of_several_pages_survives_a_restart) {
     struct shelf s;
     struct model model;
     setup(&s);
@@ -253,7 +253,7 @@ TEST("7", 3, free_list_of_several_pages_survives_a_restart) {
 
 /* ---- flushes -------------------------------------------------------------------------------- */
 
-TEST("7", 2, tree_of_the_last_flush_is_read_from_the_file_whatever_was_written_since) {
+TEST("copy-on-write", 2, tree_of_the_last_flush_is_read_from_the_file_whatever_was_written_since) {
     struct shelf s;
     struct model model, flushed;
     setup(&s);
@@ -273,7 +273,7 @@ TEST("7", 2, tree_of_the_last_flush_is_read_from_the_file_whatever_was_written_s
     teardown(&s);
 }
 
-TEST("7", 2, flush_writes_the_tree_of_its_beginning_though_writing_goes_on) {
+TEST("copy-on-write", 2, flush_writes_the_tree_of_its_beginning_though_writing_goes_on) {
     struct shelf s;
     struct model model, begun;
     setup(&s);
@@ -296,7 +296,7 @@ TEST("7", 2, flush_writes_the_tree_of_its_beginning_though_writing_goes_on) {
     teardown(&s);
 }
 
-TEST("7", 2, flush_that_fails_leaves_everything_for_the_next) {
+TEST("copy-on-write", 2, flush_that_fails_leaves_everything_for_the_next) {
     struct shelf s;
     struct model model;
     setup(&s);
@@ -334,7 +334,7 @@ static void flip(struct shelf *s, uint64_t at) {
     file_close(file);
 }
 
-TEST("7", 0, newer_of_two_whole_meta_pages_counts_wherever_it_stands) {
+TEST("copy-on-write", 0, newer_of_two_whole_meta_pages_counts_wherever_it_stands) {
     struct shelf s;
     struct model model;
     setup(&s);
@@ -348,7 +348,7 @@ TEST("7", 0, newer_of_two_whole_meta_pages_counts_wherever_it_stands) {
     teardown(&s);
 }
 
-TEST("7", 0, flush_cut_off_in_its_meta_page_leaves_the_tree_before_it) {
+TEST("copy-on-write", 0, flush_cut_off_in_its_meta_page_leaves_the_tree_before_it) {
     struct shelf s;
     struct model model, before;
     setup(&s);
@@ -371,7 +371,7 @@ TEST("7", 0, flush_cut_off_in_its_meta_page_leaves_the_tree_before_it) {
     teardown(&s);
 }
 
-TEST("7", 0, without_a_whole_meta_page_the_file_is_corrupt) {
+TEST("copy-on-write", 0, without_a_whole_meta_page_the_file_is_corrupt) {
     struct shelf s;
     struct model model;
     setup(&s);
@@ -398,7 +398,7 @@ static enum status read_everything(struct shelf *s) {
     return STATUS_OK;
 }
 
-TEST("7", 0, damaged_page_is_reported_with_its_place_and_never_read) {
+TEST("copy-on-write", 0, damaged_page_is_reported_with_its_place_and_never_read) {
     TEST_LIMIT(60000);
     struct shelf s;
     struct model model;
@@ -440,7 +440,7 @@ static uint32_t put_one(struct shelf *s) {
 }
 
 /* `check` verifies that every page is reachable, retained by a view that sees it, or free. */
-TEST("7", 1, leaf_is_copied_as_in_the_example_of_the_lesson) {
+TEST("copy-on-write", 1, leaf_is_copied_as_in_the_example_of_the_lesson) {
     struct shelf s;
     setup(&s);
     uint32_t durable = put_one(&s);

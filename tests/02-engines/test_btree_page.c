@@ -20,7 +20,7 @@ static size_t draw_cell_bytes(const uint8_t *page, size_t gap) {
     return len < BTREE_LEAF_HEADER + 1 || len > BTREE_CELL_MAX ? BTREE_CELL_MAX : len;
 }
 
-PROPERTY_TEST("6", 1, page_keeps_the_order_of_its_cells_and_uses_every_gap, 500) {
+PROPERTY_TEST("btree", 1, page_keeps_the_order_of_its_cells_and_uses_every_gap, 500) {
     static uint8_t cells[40][BTREE_CELL_MAX], filler[BTREE_CELL_MAX];
     uint8_t page[BTREE_PAGE_BYTES], before[BTREE_PAGE_BYTES];
     struct slice model[40];
@@ -60,7 +60,7 @@ PROPERTY_TEST("6", 1, page_keeps_the_order_of_its_cells_and_uses_every_gap, 500)
     }
 }
 
-TEST("6", 2, page_refuses_a_cell_that_does_not_fit_and_changes_nothing) {
+TEST("btree", 2, page_refuses_a_cell_that_does_not_fit_and_changes_nothing) {
     uint8_t page[BTREE_PAGE_BYTES], before[BTREE_PAGE_BYTES], cell[BTREE_CELL_MAX];
     static const uint8_t filler[BTREE_CELL_MAX];
     btree_page_init(page, BTREE_LEAF, 0, 5, 1);
@@ -79,7 +79,7 @@ TEST("6", 2, page_refuses_a_cell_that_does_not_fit_and_changes_nothing) {
     assert_int_equal(BTREE_PAGE_CAPACITY, btree_page_live_bytes(page));
 }
 
-TEST("6", 3, page_with_any_bit_flipped_or_in_another_place_is_corrupt) {
+TEST("btree", 3, page_with_any_bit_flipped_or_in_another_place_is_corrupt) {
     uint8_t page[BTREE_PAGE_BYTES], cell[BTREE_CELL_MAX];
     btree_page_init(page, BTREE_LEAF, 0, 5, 9);
     size_t len = leaf_cell(cell, slice_of("key", 3), slice_of("key", 3));
@@ -119,7 +119,7 @@ static bool holds(struct btree_cache *cache, uint32_t number) {
     return true;
 }
 
-TEST("6", 0, cached_page_is_found_until_it_is_forgotten_and_the_newest_has_a_place) {
+TEST("btree", 0, cached_page_is_found_until_it_is_forgotten_and_the_newest_has_a_place) {
     struct btree_cache *cache = btree_cache_new(FRAMES * BTREE_PAGE_BYTES);
     assert_false(holds(cache, 7));
     for (uint32_t number = 7; number < 200; number++) {
@@ -131,7 +131,7 @@ TEST("6", 0, cached_page_is_found_until_it_is_forgotten_and_the_newest_has_a_pla
     btree_cache_free(cache);
 }
 
-TEST("6", 0, pinned_page_stays_however_many_others_come) {
+TEST("btree", 0, pinned_page_stays_however_many_others_come) {
     struct btree_cache *cache = btree_cache_new(FRAMES * BTREE_PAGE_BYTES);
     struct btree_cache_frame *pinned;
     size_t here = 0;
@@ -147,7 +147,7 @@ TEST("6", 0, pinned_page_stays_however_many_others_come) {
     btree_cache_free(cache);
 }
 
-TEST("6", 0, cache_full_of_pinned_pages_takes_no_other) {
+TEST("btree", 0, cache_full_of_pinned_pages_takes_no_other) {
     struct btree_cache *cache = btree_cache_new(FRAMES * BTREE_PAGE_BYTES);
     for (uint32_t number = 1; number <= FRAMES; number++)
         assert_true(fill(cache, number, true));
@@ -158,7 +158,7 @@ TEST("6", 0, cache_full_of_pinned_pages_takes_no_other) {
     btree_cache_free(cache);
 }
 
-TEST("6", 0, page_that_nobody_asked_for_again_makes_room_for_one_that_somebody_did) {
+TEST("btree", 0, page_that_nobody_asked_for_again_makes_room_for_one_that_somebody_did) {
     struct btree_cache *cache = btree_cache_new(FRAMES * BTREE_PAGE_BYTES);
     for (uint32_t number = 1; number <= FRAMES; number++)
         assert_true(fill(cache, number, false));
@@ -172,7 +172,7 @@ TEST("6", 0, page_that_nobody_asked_for_again_makes_room_for_one_that_somebody_d
 
 /* A ninth page clears the marks of a full set; then some pages are used again, and some stay
  * pinned. */
-PROPERTY_TEST("6", 0, claim_prefers_an_unmarked_frame_and_never_takes_a_pinned_one, 300) {
+PROPERTY_TEST("btree", 0, claim_prefers_an_unmarked_frame_and_never_takes_a_pinned_one, 300) {
     enum use { UNMARKED, MARKED, PINNED };
     static const char *const words[] = {"unmarked", "marked as used", "pinned"};
     struct btree_cache *cache = btree_cache_new(FRAMES * BTREE_PAGE_BYTES);

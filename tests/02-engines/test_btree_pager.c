@@ -52,7 +52,7 @@ static void expect_turn(struct shelf *s, struct file *file, uint64_t expected, c
                  (unsigned long long)meta.turn, (unsigned long long)expected, why);
 }
 
-TEST("7", 5, meta_page_of_the_later_turn_counts_if_it_is_whole) {
+TEST("copy-on-write", 5, meta_page_of_the_later_turn_counts_if_it_is_whole) {
     struct shelf s;
     struct file *file;
     char path[600];
@@ -74,7 +74,7 @@ TEST("7", 5, meta_page_of_the_later_turn_counts_if_it_is_whole) {
 
 /* ---- chains --------------------------------------------------------------------------------- */
 
-TEST("7", 0, long_bytes_come_back_from_their_chain_of_pages) {
+TEST("copy-on-write", 0, long_bytes_come_back_from_their_chain_of_pages) {
     struct shelf s;
     static const size_t lens[] = {1, BTREE_PAGE_CAPACITY, BTREE_PAGE_CAPACITY + 1, 50000};
     struct prng prng;
@@ -112,7 +112,7 @@ static bool is_given_out(struct shelf *s, uint32_t number) {
     return found;
 }
 
-TEST("7", 2, freed_number_waits_for_whoever_still_sees_the_page) {
+TEST("copy-on-write", 2, freed_number_waits_for_whoever_still_sees_the_page) {
     struct shelf s;
     setup(&s);
     btree_begin_write(s.pager);
@@ -134,7 +134,7 @@ TEST("7", 2, freed_number_waits_for_whoever_still_sees_the_page) {
 /* A page with "old" on it, whatever else it holds. */
 static char *words_on(uint8_t *page) { return (char *)page + BTREE_PAGE_HEADER; }
 
-TEST("7", 1, page_that_somebody_sees_is_copied_before_it_changes) {
+TEST("copy-on-write", 1, page_that_somebody_sees_is_copied_before_it_changes) {
     struct shelf s;
     struct btree_ref seen;
     uint8_t *copy;
@@ -162,7 +162,7 @@ TEST("7", 1, page_that_somebody_sees_is_copied_before_it_changes) {
     teardown(&s);
 }
 
-TEST("7", 1, page_that_nobody_sees_any_more_is_copied_whole) {
+TEST("copy-on-write", 1, page_that_nobody_sees_any_more_is_copied_whole) {
     struct shelf s;
     uint8_t *copy;
     setup(&s);
@@ -180,7 +180,8 @@ TEST("7", 1, page_that_nobody_sees_any_more_is_copied_whole) {
 
 /* ---- against models ------------------------------------------------------------------------- */
 
-PROPERTY_TEST("7", 5, valid_meta_page_with_the_higher_commit_number_is_returned_whole, 100) {
+PROPERTY_TEST("copy-on-write", 5, valid_meta_page_with_the_higher_commit_number_is_returned_whole,
+              100) {
     struct shelf s;
     struct file *file;
     char path[600];
@@ -213,7 +214,7 @@ PROPERTY_TEST("7", 5, valid_meta_page_with_the_higher_commit_number_is_returned_
     teardown(&s);
 }
 
-EXHAUSTIVE_TEST("7", 0, chain_has_as_many_pages_as_its_bytes_need) {
+EXHAUSTIVE_TEST("copy-on-write", 0, chain_has_as_many_pages_as_its_bytes_need) {
     static uint8_t bytes[17 * BTREE_PAGE_BYTES + 1];
     static const size_t pages[] = {1, 2, 3, 17}, sizes[] = {BTREE_PAGE_CAPACITY, BTREE_PAGE_BYTES};
     size_t len = draw_from(pages);

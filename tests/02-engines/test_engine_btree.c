@@ -76,7 +76,7 @@ static void flush_on_loop(struct faulty *f, struct flush *flush) {
     engine_flush_start(f->engine, &flush->op);
 }
 
-TEST("7", 2, flush_in_the_background_holds_what_was_there_when_it_began) {
+TEST("copy-on-write", 2, flush_in_the_background_holds_what_was_there_when_it_began) {
     struct faulty f;
     setup(&f);
     struct flush flush;
@@ -99,7 +99,7 @@ TEST("7", 2, flush_in_the_background_holds_what_was_there_when_it_began) {
     faulty_teardown(&f);
 }
 
-TEST("7", 2, flushes_started_during_a_flush_are_served_by_the_next) {
+TEST("copy-on-write", 2, flushes_started_during_a_flush_are_served_by_the_next) {
     struct faulty f;
     setup(&f);
     struct flush first, second;
@@ -115,7 +115,7 @@ TEST("7", 2, flushes_started_during_a_flush_are_served_by_the_next) {
     faulty_teardown(&f);
 }
 
-TEST("7", 0, full_disk_fails_the_flush_and_the_store_goes_on) {
+TEST("copy-on-write", 0, full_disk_fails_the_flush_and_the_store_goes_on) {
     struct faulty f;
     setup(&f);
     struct flush flush;
@@ -133,7 +133,7 @@ TEST("7", 0, full_disk_fails_the_flush_and_the_store_goes_on) {
     faulty_teardown(&f);
 }
 
-TEST("7", 0, failed_sync_is_never_retried) {
+TEST("copy-on-write", 0, failed_sync_is_never_retried) {
     struct faulty f;
     setup(&f);
     assert_ok(put_sized(&f, 1, 1, 10), &f.error);
@@ -150,7 +150,7 @@ TEST("7", 0, failed_sync_is_never_retried) {
 
 static void stop_loop(void *arg) { env_stop(arg); }
 
-TEST("7", 0, engine_may_be_closed_at_any_stage_of_a_flush) {
+TEST("copy-on-write", 0, engine_may_be_closed_at_any_stage_of_a_flush) {
     const char *dir = harness_memory_tmpdir();
     for (uint64_t delay_us = 0; delay_us < 4000; delay_us += 200) {
         struct faulty f;
@@ -170,7 +170,8 @@ TEST("7", 0, engine_may_be_closed_at_any_stage_of_a_flush) {
     }
 }
 
-TEST("7", 0, writes_beyond_the_limit_are_busy_until_a_flush_that_begins_by_itself_ends) {
+TEST("copy-on-write", 0,
+     writes_beyond_the_limit_are_busy_until_a_flush_that_begins_by_itself_ends) {
     struct faulty f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     f.options.write_buffer_bytes = 256 * 1024;
@@ -196,7 +197,7 @@ TEST("7", 0, writes_beyond_the_limit_are_busy_until_a_flush_that_begins_by_itsel
 
 /* ---- reading without waiting ---------------------------------------------------------------- */
 
-TEST("7", 0, page_that_is_only_on_disk_is_would_block_until_someone_has_waited_for_it) {
+TEST("copy-on-write", 0, page_that_is_only_on_disk_is_would_block_until_someone_has_waited_for_it) {
     struct faulty f;
     setup(&f);
     for (uint64_t i = 0; i < 2000; i++)
@@ -251,7 +252,7 @@ static void reading_done(void *arg) {
     env_stop(reading->f->env);
 }
 
-TEST("7", 4, worker_sees_its_snapshot_through_writes_and_flushes) {
+TEST("copy-on-write", 4, worker_sees_its_snapshot_through_writes_and_flushes) {
     TEST_LIMIT(60000);
     struct faulty f;
     setup(&f);
@@ -403,28 +404,29 @@ static void crash_everywhere(bool own_log, bool on_loop, enum crash_loss loss) {
     assert_true(at > 60);
 }
 
-TEST("7", 2, crash_at_every_operation_without_a_log_leaves_the_prefix_up_to_the_last_flush) {
+TEST("copy-on-write", 2,
+     crash_at_every_operation_without_a_log_leaves_the_prefix_up_to_the_last_flush) {
     crash_everywhere(false, false, LOSE_ALL_UNSYNCED);
 }
 
-TEST("7", 2, torn_writes_without_a_log_leave_the_prefix_up_to_the_last_flush) {
+TEST("copy-on-write", 2, torn_writes_without_a_log_leave_the_prefix_up_to_the_last_flush) {
     crash_everywhere(false, false, LOSE_SOME);
 }
 
-TEST("7", 2, crash_at_every_operation_of_flushes_in_the_background_leaves_the_same) {
+TEST("copy-on-write", 2, crash_at_every_operation_of_flushes_in_the_background_leaves_the_same) {
     crash_everywhere(false, true, LOSE_ALL_UNSYNCED);
     crash_everywhere(false, true, LOSE_SOME);
 }
 
-TEST("7", 2, crash_at_every_operation_with_its_own_log_leaves_all_that_was_synced) {
+TEST("copy-on-write", 2, crash_at_every_operation_with_its_own_log_leaves_all_that_was_synced) {
     crash_everywhere(true, false, LOSE_ALL_UNSYNCED);
 }
 
-TEST("7", 2, torn_writes_with_its_own_log_leave_all_that_was_synced) {
+TEST("copy-on-write", 2, torn_writes_with_its_own_log_leave_all_that_was_synced) {
     crash_everywhere(true, false, LOSE_SOME);
 }
 
-TEST("7", 0, store_made_with_a_log_is_not_opened_without_it) {
+TEST("copy-on-write", 0, store_made_with_a_log_is_not_opened_without_it) {
     struct faulty f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     f.options.own_log = true;
@@ -444,7 +446,8 @@ static void damage(struct faulty *f, uint64_t offset) {
     file_close(file);
 }
 
-TEST("7", 2, log_that_was_cut_for_a_tree_whose_meta_page_is_lost_is_not_replayed_on_the_older) {
+TEST("copy-on-write", 2,
+     log_that_was_cut_for_a_tree_whose_meta_page_is_lost_is_not_replayed_on_the_older) {
     struct faulty f;
     setup_in(&f, harness_memory_tmpdir(), 1);
     f.options.own_log = true;
@@ -469,7 +472,7 @@ TEST("7", 2, log_that_was_cut_for_a_tree_whose_meta_page_is_lost_is_not_replayed
     faulty_teardown(&f);
 }
 
-TEST("7", 0, damaged_meta_pages_are_corrupt_and_one_is_enough) {
+TEST("copy-on-write", 0, damaged_meta_pages_are_corrupt_and_one_is_enough) {
     struct faulty f;
     setup(&f);
     assert_ok(put_sized(&f, 1, 1, 10), &f.error);

@@ -7,7 +7,7 @@
 
 #include "codec.h"
 #include "engine_crashes.h"
-#define LSM_STEP "5"
+#define LSM_STEP "compaction"
 #include "engine_fixture.h"
 
 enum { BACKGROUND_BATCHES = 120, REOPEN_AT = 70, PADDING_BYTES = 500 };

@@ -59,7 +59,7 @@ static void expect_no_log(const struct fixture *f) {
                  (unsigned long long)bytes);
 }
 
-TEST("8", 2, rocksdb_without_an_own_log_writes_nothing_twice) {
+TEST("rocksdb", 2, rocksdb_without_an_own_log_writes_nothing_twice) {
     struct fixture f;
     setup_with(&f, "rocksdb", false);
     put_many(&f, 300);
@@ -69,7 +69,7 @@ TEST("8", 2, rocksdb_without_an_own_log_writes_nothing_twice) {
     teardown(&f);
 }
 
-TEST("8", 2, rocksdb_with_an_own_log_has_each_write_in_it_before_any_flush) {
+TEST("rocksdb", 2, rocksdb_with_an_own_log_has_each_write_in_it_before_any_flush) {
     struct fixture f;
     size_t files;
     setup_with(&f, "rocksdb", true);
@@ -91,7 +91,7 @@ static void expect_key(struct fixture *f, bool expected, const char *key, const 
         fail_msg("%s, and get(%s) finds %s", why, key, expected ? "nothing" : "it");
 }
 
-TEST("8", 1, rocksdb_is_told_each_kind_of_write) {
+TEST("rocksdb", 1, rocksdb_is_told_each_kind_of_write) {
     struct fixture f;
     setup(&f, "rocksdb");
     for (const char *key = "abcdefg"; *key != '\0'; key++)
@@ -108,7 +108,7 @@ TEST("8", 1, rocksdb_is_told_each_kind_of_write) {
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_begins_a_table_when_its_write_buffer_is_full) {
+TEST("rocksdb", 0, rocksdb_begins_a_table_when_its_write_buffer_is_full) {
     struct fixture f;
     size_t files;
     setup(&f, "rocksdb");
@@ -120,7 +120,7 @@ TEST("8", 0, rocksdb_begins_a_table_when_its_write_buffer_is_full) {
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_compresses_what_it_flushes) {
+TEST("rocksdb", 0, rocksdb_compresses_what_it_flushes) {
     struct fixture f;
     size_t files;
     uint8_t *zeros = mem_zalloc(100000);
@@ -141,7 +141,7 @@ static void expect_walk(const char *expected, const char *met, const char *way) 
                  expected);
 }
 
-TEST("8", 3, rocksdb_iterator_keeps_bounds_that_its_caller_forgets) {
+TEST("rocksdb", 3, rocksdb_iterator_keeps_bounds_that_its_caller_forgets) {
     struct fixture f;
     setup(&f, "rocksdb");
     for (const char *key = "abcdefgh"; *key != '\0'; key++)
@@ -166,7 +166,7 @@ TEST("8", 3, rocksdb_iterator_keeps_bounds_that_its_caller_forgets) {
     teardown(&f);
 }
 
-TEST("8", 3, rocksdb_iterator_without_a_snapshot_keeps_the_state_of_its_creation) {
+TEST("rocksdb", 3, rocksdb_iterator_without_a_snapshot_keeps_the_state_of_its_creation) {
     struct fixture f;
     setup(&f, "rocksdb");
     put(&f, "a", "1");
@@ -180,7 +180,7 @@ TEST("8", 3, rocksdb_iterator_without_a_snapshot_keeps_the_state_of_its_creation
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_finds_in_memory_what_it_has_just_flushed) {
+TEST("rocksdb", 0, rocksdb_finds_in_memory_what_it_has_just_flushed) {
     struct fixture f;
     setup(&f, "rocksdb");
     put_many(&f, 200);
@@ -195,7 +195,7 @@ TEST("8", 0, rocksdb_finds_in_memory_what_it_has_just_flushed) {
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_keeps_room_on_the_disk_for_all_its_buffers) {
+TEST("rocksdb", 0, rocksdb_keeps_room_on_the_disk_for_all_its_buffers) {
     struct fixture f;
     setup(&f, "rocksdb");
     assert_ok(engine_writable(f.engine), NULL);
@@ -205,7 +205,7 @@ TEST("8", 0, rocksdb_keeps_room_on_the_disk_for_all_its_buffers) {
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_lets_what_makes_room_use_the_room_that_it_keeps) {
+TEST("rocksdb", 0, rocksdb_lets_what_makes_room_use_the_room_that_it_keeps) {
     struct fixture f;
     setup(&f, "rocksdb");
     f.options.write_buffer_bytes = (size_t)1 << 50;

@@ -20,7 +20,7 @@ static void expect(const char *a, uint64_t a_sequence, const char *expected, con
     buf_deinit(&second);
 }
 
-TEST("1", 1, versions_of_one_key_stand_newest_first_however_far_the_numbers_are_apart) {
+TEST("interface", 1, versions_of_one_key_stand_newest_first_however_far_the_numbers_are_apart) {
     expect("chalk", 2, "before", "chalk", 1);
     expect("chalk", 1, "after", "chalk", 2);
     expect("chalk", 2, "equal to", "chalk", 2);
@@ -30,7 +30,7 @@ TEST("1", 1, versions_of_one_key_stand_newest_first_however_far_the_numbers_are_
     expect("chalk", 0, "after", "chalk", (uint64_t)1 << 63);
 }
 
-TEST("1", 1, users_keys_come_before_sequence_numbers_in_the_order) {
+TEST("interface", 1, users_keys_come_before_sequence_numbers_in_the_order) {
     expect("chalk", 1, "before", "slate", 2);
     expect("slate", 2, "after", "chalk", 1);
     expect("a", 1, "before", "ab", 2);
@@ -38,7 +38,7 @@ TEST("1", 1, users_keys_come_before_sequence_numbers_in_the_order) {
     expect("ab", 1, "after", "a", UINT64_MAX);
 }
 
-TEST("1", 1, kind_takes_no_part_in_the_order) {
+TEST("interface", 1, kind_takes_no_part_in_the_order) {
     struct buf put = BUF_INIT, gone = BUF_INIT;
     struct slice a = internal_key_make(&put, text("chalk"), 5, WRITE_PUT);
     struct slice b = internal_key_make(&gone, text("chalk"), 5, WRITE_DELETE);
@@ -49,7 +49,7 @@ TEST("1", 1, kind_takes_no_part_in_the_order) {
     buf_deinit(&gone);
 }
 
-PROPERTY_TEST("1", 1, any_two_versions_sort_by_user_key_and_then_newest_first, 2000) {
+PROPERTY_TEST("interface", 1, any_two_versions_sort_by_user_key_and_then_newest_first, 2000) {
     struct buf a = BUF_INIT, b = BUF_INIT;
     struct slice a_user = draw_slice(3, NULL), b_user = draw_bool() ? draw_slice(3, NULL) : a_user;
     uint64_t a_sequence = draw_u64(0, UINT64_MAX), b_sequence = draw_u64(0, UINT64_MAX);

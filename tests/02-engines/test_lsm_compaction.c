@@ -57,20 +57,20 @@ static void expect_level(unsigned expected, const char *levels, const char *why)
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("5", 0, level_0_goes_first_when_it_is_full) {
+TEST("compaction", 0, level_0_goes_first_when_it_is_full) {
     expect_level(0, "0 a-b c-d 1 a-b c-d e-f g-h i-j",
                  "level 0 is full, and every read looks into each of its tables");
     expect_level(1, "0 a-b 1 a-b c-d e-f", "level 0 has one table, and its limit is two");
 }
 
-TEST("5", 0, tree_in_shape_has_no_level_to_merge) {
+TEST("compaction", 0, tree_in_shape_has_no_level_to_merge) {
     struct lsm_version *version = version_of("0 a-z 1 a-b 2 c-d 6 a-b c-d e-f g-h");
     unsigned chosen = lsm_compaction_level(version, &small);
     if (chosen != LSM_LEVELS) fail_msg("level %u was chosen, and none is over its target", chosen);
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("5", 0, level_furthest_beyond_its_share_is_chosen) {
+TEST("compaction", 0, level_furthest_beyond_its_share_is_chosen) {
     struct lsm_version *version = version_of("1 a-b c-d e-f");
     struct lsm_table *large = table_of(9, "m", "n");
     large->meta.size_bytes = 3100;
@@ -90,7 +90,7 @@ static bool is_of_level(const struct lsm_version *version, unsigned level,
     return false;
 }
 
-TEST("5", 0, level_always_has_a_next_table) {
+TEST("compaction", 0, level_always_has_a_next_table) {
     struct lsm_version *version = version_of("1 a-b c-d e-f");
     struct lsm_compaction_cursor cursor = {0};
     for (int turn = 1; turn <= 5; turn++)
@@ -144,11 +144,13 @@ static void expect_along(const char *levels, const char *along) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("5", 0, tables_that_overlap_below_come_along) {
+TEST("compaction", 0, tables_that_overlap_below_come_along) {
     expect_along("0 c-g 1 a-b d-e f-i k-l", "nyyn");
 }
 
-TEST("5", 0, tables_that_meet_in_one_key_overlap) { expect_along("0 d-h 1 a-d e-e h-k", "yyy"); }
+TEST("compaction", 0, tables_that_meet_in_one_key_overlap) {
+    expect_along("0 d-h 1 a-d e-e h-k", "yyy");
+}
 
 static void expect_no_move(const char *levels, const char *why) {
     struct lsm_version *version = version_of(levels);
@@ -158,7 +160,7 @@ static void expect_no_move(const char *levels, const char *why) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("5", 0, tables_that_overlap_are_not_moved) {
+TEST("compaction", 0, tables_that_overlap_are_not_moved) {
     expect_no_move("0 c-g 1 a-d", "so tables of level 1 overlap from c to d");
     expect_no_move("0 a-e c-g", "so tables of level 1 overlap from c to e");
 }
@@ -222,7 +224,7 @@ static void check_choice(const struct lsm_version *version, const struct lsm_com
     if (c->is_move) assert_int_equal(0, c->counts[1]);
 }
 
-TEST("5", 0, table_of_level_0_does_not_go_down_past_an_older_one) {
+TEST("compaction", 0, table_of_level_0_does_not_go_down_past_an_older_one) {
     struct lsm_version *version = version_of("0 a-f c-k");
     struct lsm_compaction_cursor cursor = {0};
     struct lsm_compaction compaction;
@@ -233,7 +235,7 @@ TEST("5", 0, table_of_level_0_does_not_go_down_past_an_older_one) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-RANDOM_TEST("5", 0, no_choice_lets_a_version_pass_an_older_one) {
+RANDOM_TEST("compaction", 0, no_choice_lets_a_version_pass_an_older_one) {
     struct prng prng;
     struct lsm_shape shape = {.l0_tables = 2, .level1_bytes = 300, .tombstones = 9};
     prng_seed(&prng, 5);
@@ -276,7 +278,7 @@ static struct lsm_version *after(struct lsm_version *version, const struct lsm_c
     return next;
 }
 
-RANDOM_TEST("5", 0, choices_bring_any_tree_into_shape) {
+RANDOM_TEST("compaction", 0, choices_bring_any_tree_into_shape) {
     struct prng prng;
     struct lsm_shape shape = {.l0_tables = 2, .level1_bytes = 300, .tombstones = 9};
     prng_seed(&prng, 6);
@@ -305,7 +307,7 @@ static void expect_merged(const char *expected, const char *met) {
         fail_msg("the merge yields %s, but the sorted order is %s", met, expected);
 }
 
-TEST("5", 0, inputs_are_merged_in_order_whatever_level_they_come_from) {
+TEST("compaction", 0, inputs_are_merged_in_order_whatever_level_they_come_from) {
     struct lsm_fixture f;
     lsm_setup(&f);
     struct lsm_table *level0[] = {lsm_table_of(&f, "a1=x m2=x z3=x"), lsm_table_of(&f, "b5=x m4-"),
@@ -325,7 +327,7 @@ TEST("5", 0, inputs_are_merged_in_order_whatever_level_they_come_from) {
     lsm_teardown(&f);
 }
 
-TEST("5", 0, tables_of_a_level_are_one_run) {
+TEST("compaction", 0, tables_of_a_level_are_one_run) {
     struct lsm_fixture f;
     lsm_setup(&f);
     struct lsm_table *level1[] = {lsm_table_of(&f, "a4=x b5=x"), lsm_table_of(&f, "m4=x")};
@@ -374,7 +376,7 @@ static void dropping_end(struct dropping *d) {
     lsm_version_unref(d->version, NULL, NULL);
 }
 
-TEST("5", 1, of_each_key_the_newest_version_is_kept) {
+TEST("compaction", 1, of_each_key_the_newest_version_is_kept) {
     struct dropping d = {.version = version_of("1 a-c"), .level_below = 2};
     expect_kept(&d, true, "a20=", "it is the newest");
     expect_kept(&d, false, "a19=", "the merge has already seen a newer version");
@@ -383,14 +385,14 @@ TEST("5", 1, of_each_key_the_newest_version_is_kept) {
     dropping_end(&d);
 }
 
-TEST("5", 1, what_a_dropped_deletion_shadows_is_dropped_with_it) {
+TEST("compaction", 1, what_a_dropped_deletion_shadows_is_dropped_with_it) {
     struct dropping d = {.version = version_of("1 a-c"), .level_below = 2};
     expect_kept(&d, false, "a20-", "no level below holds an a for it to hide");
     expect_kept(&d, false, "a19=", "it was deleted at 20");
     dropping_end(&d);
 }
 
-TEST("5", 2, version_that_a_deleted_range_hides_is_dropped) {
+TEST("compaction", 2, version_that_a_deleted_range_hides_is_dropped) {
     struct dropping d = {.version = version_of("1 a-z"), .level_below = 2};
     lsm_version_add_tombstone(d.version, lsm_tombstone_new(text("f"), text("m"), 50));
     expect_kept(&d, true, "e20=", "the range f to m was deleted, and e is outside");
@@ -400,7 +402,7 @@ TEST("5", 2, version_that_a_deleted_range_hides_is_dropped) {
     dropping_end(&d);
 }
 
-TEST("5", 3, deletion_is_dropped_only_where_nothing_older_can_lie_below) {
+TEST("compaction", 3, deletion_is_dropped_only_where_nothing_older_can_lie_below) {
     struct dropping d = {.version = version_of("1 a-c 2 b-h 4 e-g"), .level_below = 3};
     expect_kept(&d, false, "b20-", "all versions of b on levels 1 and 2 are in the merge");
     expect_kept(&d, true, "e20-",
@@ -413,14 +415,14 @@ TEST("5", 3, deletion_is_dropped_only_where_nothing_older_can_lie_below) {
     dropping_end(&d);
 }
 
-TEST("5", 3, deletion_stays_while_the_next_level_may_hold_its_key) {
+TEST("compaction", 3, deletion_stays_while_the_next_level_may_hold_its_key) {
     struct dropping d = {.version = version_of("3 e-g"), .level_below = 3};
     expect_kept(&d, true, "f20-",
                 "a table of level 3 may hold f, so the deleted value would reappear");
     dropping_end(&d);
 }
 
-TEST("5", 3, last_level_keeps_no_deletion) {
+TEST("compaction", 3, last_level_keeps_no_deletion) {
     struct dropping d = {.version = version_of("5 a-z 6 a-z"), .level_below = LSM_LEVELS};
     expect_kept(&d, false, "b20-", "there is nothing below the last level for it to hide");
     expect_kept(&d, true, "c20=", "it is the newest version of its key");
@@ -429,7 +431,7 @@ TEST("5", 3, last_level_keeps_no_deletion) {
 
 /* ---- the lesson's example, and models ------------------------------------------------------- */
 
-TEST("5", 0, tree_is_compacted_as_in_the_example_of_the_lesson) {
+TEST("compaction", 0, tree_is_compacted_as_in_the_example_of_the_lesson) {
     const struct lsm_shape shape = {.l0_tables = 2, .level1_bytes = 300, .tombstones = 9};
     static const struct {
         const char *levels;
@@ -470,7 +472,7 @@ static bool covers(const struct lsm_table *table, int first, int last) {
            lsm_table_largest_user(table).data[0] >= first;
 }
 
-PROPERTY_TEST("5", 0, level_0_has_priority_and_otherwise_the_highest_score_wins, 1000) {
+PROPERTY_TEST("compaction", 0, level_0_has_priority_and_otherwise_the_highest_score_wins, 1000) {
     struct lsm_version *version = lsm_version_new();
     size_t percents[LSM_LEVELS + 1] = {0}, best = 0;
     uint64_t percent_bytes = small.level1_bytes / 100;
@@ -499,7 +501,7 @@ PROPERTY_TEST("5", 0, level_0_has_priority_and_otherwise_the_highest_score_wins,
 }
 
 /* The next level is empty, so no table is a cheaper choice than another. */
-EXHAUSTIVE_TEST("5", 0, tables_of_a_level_are_chosen_round_robin) {
+EXHAUSTIVE_TEST("compaction", 0, tables_of_a_level_are_chosen_round_robin) {
     unsigned level = 1 + (unsigned)draw_below(LSM_LEVELS - 2);
     char levels[] = "1 b-c d-d f-g", stands = "\0abcdefgh"[draw_below(9)];
     levels[0] = (char)('0' + level);
@@ -519,7 +521,7 @@ EXHAUSTIVE_TEST("5", 0, tables_of_a_level_are_chosen_round_robin) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-PROPERTY_TEST("5", 0, exactly_the_overlapping_tables_of_the_output_level_are_added, 1000) {
+PROPERTY_TEST("compaction", 0, exactly_the_overlapping_tables_of_the_output_level_are_added, 1000) {
     struct lsm_version *version = draw_version();
     unsigned level = draw_bool() ? (unsigned)draw_below(LSM_LEVELS) : 0;
     size_t count = version->table_count[level];
@@ -560,7 +562,7 @@ PROPERTY_TEST("5", 0, exactly_the_overlapping_tables_of_the_output_level_are_add
     lsm_version_unref(version, NULL, NULL);
 }
 
-PROPERTY_TEST("5", 0, compaction_drops_exactly_what_the_three_rules_allow, 500) {
+PROPERTY_TEST("compaction", 0, compaction_drops_exactly_what_the_three_rules_allow, 500) {
     struct dropping d = {.version = draw_version()};
     d.level_below = 1 + (unsigned)draw_below(LSM_LEVELS);
     lsm_version_add_tombstone(d.version, lsm_tombstone_new(text("c"), text("e"), 5));

@@ -41,7 +41,7 @@ static struct lsm_version *applied(struct lsm_version *version, struct lsm_edit 
     return next;
 }
 
-TEST("4", 1, version_before_an_edit_stays_as_it_was) {
+TEST("manifest", 1, version_before_an_edit_stays_as_it_was) {
     const char *tables[][3] = {{"0", "a", "m"}, {"1", "a", "c"}};
     struct lsm_version *version = version_with(tables, 2);
     struct lsm_edit edit;
@@ -69,7 +69,7 @@ TEST("4", 1, version_before_an_edit_stays_as_it_was) {
     lsm_version_unref(next, NULL, NULL);
 }
 
-TEST("4", 0, table_that_moves_to_another_level_is_not_obsolete) {
+TEST("manifest", 0, table_that_moves_to_another_level_is_not_obsolete) {
     const char *tables[][3] = {{"0", "a", "m"}, {"1", "p", "z"}};
     struct lsm_version *version = version_with(tables, 2);
     struct lsm_edit edit;
@@ -84,7 +84,7 @@ TEST("4", 0, table_that_moves_to_another_level_is_not_obsolete) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("4", 1, level_0_is_in_order_of_age_and_the_others_in_order_of_keys) {
+TEST("manifest", 1, level_0_is_in_order_of_age_and_the_others_in_order_of_keys) {
     const char *tables[][3] = {{"0", "m", "z"}, {"0", "a", "c"}, {"1", "p", "q"}, {"1", "a", "b"}};
     struct lsm_version *version = version_with(tables, 4);
     assert_non_null(version);
@@ -96,7 +96,7 @@ TEST("4", 1, level_0_is_in_order_of_age_and_the_others_in_order_of_keys) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("4", 0, edit_that_makes_tables_of_a_level_overlap_is_refused) {
+TEST("manifest", 0, edit_that_makes_tables_of_a_level_overlap_is_refused) {
     const char *good[][3] = {{"0", "a", "m"}, {"0", "c", "z"}, {"1", "a", "c"}, {"1", "d", "f"}};
     const char *bad[][3] = {{"1", "a", "d"}, {"1", "d", "f"}};
     struct lsm_version *version = version_with(good, 4);
@@ -105,7 +105,7 @@ TEST("4", 0, edit_that_makes_tables_of_a_level_overlap_is_refused) {
     assert_null(version_with(bad, 2));
 }
 
-TEST("4", 0, edit_that_removes_a_table_that_is_not_there_is_refused) {
+TEST("manifest", 0, edit_that_removes_a_table_that_is_not_there_is_refused) {
     const char *tables[][3] = {{"1", "a", "c"}};
     struct lsm_version *version = version_with(tables, 1);
     struct lsm_edit edit;
@@ -119,7 +119,7 @@ TEST("4", 0, edit_that_removes_a_table_that_is_not_there_is_refused) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("4", 2, numbers_of_a_version_never_go_back) {
+TEST("manifest", 2, numbers_of_a_version_never_go_back) {
     const char *tables[][3] = {{"1", "a", "c"}};
     struct lsm_version *version = version_with(tables, 1);
     struct lsm_edit edit;
@@ -135,7 +135,7 @@ TEST("4", 2, numbers_of_a_version_never_go_back) {
     lsm_version_unref(version, NULL, NULL);
 }
 
-TEST("4", 3, range_tombstone_is_kept_until_no_table_in_its_range_needs_it) {
+TEST("manifest", 3, range_tombstone_is_kept_until_no_table_in_its_range_needs_it) {
     const char *tables[][3] = {{"1", "a", "c"}, {"1", "x", "z"}};
     struct lsm_version *version = version_with(tables, 2);
     struct lsm_edit edit;
@@ -173,7 +173,7 @@ static bool has_file(struct faulty *f, uint64_t number) {
     return has;
 }
 
-TEST("4", 0, file_of_a_table_goes_with_the_last_version_that_has_it) {
+TEST("manifest", 0, file_of_a_table_goes_with_the_last_version_that_has_it) {
     struct faulty f;
     faulty_setup_in(&f, "lsm", harness_memory_tmpdir(), 1);
     assert_ok(env_dir_create(f.env, f.dir, &f.error), &f.error);
@@ -203,7 +203,7 @@ TEST("4", 0, file_of_a_table_goes_with_the_last_version_that_has_it) {
 
 enum fate { STAYS, GOES, MOVES, FATES };
 
-PROPERTY_TEST("4", 0, edit_keeps_removes_and_moves_tables_of_every_level, 300) {
+PROPERTY_TEST("manifest", 0, edit_keeps_removes_and_moves_tables_of_every_level, 300) {
     static const char *const fates[] = {"keeps it", "removes it", "moves it to the next level"};
     struct lsm_version *version = lsm_version_new();
     struct lsm_table *tables[8];

@@ -42,7 +42,7 @@ static void expect_scan(struct lsm_fixture *f, bool forwards, const char *lower,
                  forwards ? "forwards" : "backwards", (int)f->snapshot.sequence, met, expected);
 }
 
-TEST("3", 2, scan_forwards_shows_the_newest_version_that_its_reader_may_see) {
+TEST("lsm-reads", 2, scan_forwards_shows_the_newest_version_that_its_reader_may_see) {
     struct lsm_fixture f;
     setup(&f, 5);
     expect_scan(&f, true, "", "", "granite = harder, marble = white");
@@ -50,14 +50,14 @@ TEST("3", 2, scan_forwards_shows_the_newest_version_that_its_reader_may_see) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, older_reader_scans_forwards_over_what_is_too_new_for_it) {
+TEST("lsm-reads", 2, older_reader_scans_forwards_over_what_is_too_new_for_it) {
     struct lsm_fixture f;
     setup(&f, 3);
     expect_scan(&f, true, "", "", "chalk = soft, granite = hard, marble = white");
     lsm_teardown(&f);
 }
 
-TEST("3", 2, scan_backwards_shows_the_newest_version_that_its_reader_may_see) {
+TEST("lsm-reads", 2, scan_backwards_shows_the_newest_version_that_its_reader_may_see) {
     struct lsm_fixture f;
     setup(&f, 5);
     expect_scan(&f, false, "", "", "marble = white, granite = harder");
@@ -65,7 +65,7 @@ TEST("3", 2, scan_backwards_shows_the_newest_version_that_its_reader_may_see) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, older_reader_scans_backwards_over_what_is_too_new_for_it) {
+TEST("lsm-reads", 2, older_reader_scans_backwards_over_what_is_too_new_for_it) {
     struct lsm_fixture f;
     setup(&f, 3);
     expect_scan(&f, false, "", "", "marble = white, granite = hard, chalk = soft");
@@ -95,7 +95,7 @@ static void expect_keys(struct lsm_fixture *f, const char *lower, const char *up
     engine_iterator_free(it);
 }
 
-TEST("3", 2, scan_knows_deleted_keys_and_deleted_ranges) {
+TEST("lsm-reads", 2, scan_knows_deleted_keys_and_deleted_ranges) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=v b1=v c1=v d1=v e1=v f1=v");
@@ -108,7 +108,7 @@ TEST("3", 2, scan_knows_deleted_keys_and_deleted_ranges) {
     lsm_teardown(&f);
 }
 
-TEST("3", 1, iterator_shows_each_key_once_in_both_directions) {
+TEST("lsm-reads", 1, iterator_shows_each_key_once_in_both_directions) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=v b1=v c1=v");
@@ -123,7 +123,7 @@ TEST("3", 1, iterator_shows_each_key_once_in_both_directions) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, iterator_steps_over_a_deleted_key_and_shows_the_one_behind_it) {
+TEST("lsm-reads", 2, iterator_steps_over_a_deleted_key_and_shows_the_one_behind_it) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=v b1=v c1=v d1=v");
@@ -133,7 +133,7 @@ TEST("3", 2, iterator_steps_over_a_deleted_key_and_shows_the_one_behind_it) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, iterator_turned_round_shows_the_values_that_it_shows_when_it_comes_straight) {
+TEST("lsm-reads", 2, iterator_turned_round_shows_the_values_that_it_shows_when_it_comes_straight) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=old b1=old c1=old");
@@ -155,7 +155,7 @@ TEST("3", 2, iterator_turned_round_shows_the_values_that_it_shows_when_it_comes_
     lsm_teardown(&f);
 }
 
-TEST("3", 3, iterator_that_meets_damage_stops_and_says_where) {
+TEST("lsm-reads", 3, iterator_that_meets_damage_stops_and_says_where) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=v b1=v");
@@ -177,7 +177,8 @@ TEST("3", 3, iterator_that_meets_damage_stops_and_says_where) {
 
 /* Backward the oldest version of a key comes first: when the table that held it cannot go on, the
  * newer one that waits elsewhere was not seen. */
-TEST("3", 3, iterator_that_fails_before_the_newest_version_of_a_key_does_not_show_an_older_one) {
+TEST("lsm-reads", 3,
+     iterator_that_fails_before_the_newest_version_of_a_key_does_not_show_an_older_one) {
     struct lsm_fixture f;
     lsm_setup(&f);
     char run[2 * 4200 + 32];
@@ -264,7 +265,7 @@ static long step(const long model[KEYS], long at, long direction) {
     return at;
 }
 
-RANDOM_TEST("3", 1, random_trees_agree_with_a_sorted_array_through_walks_and_turns) {
+RANDOM_TEST("lsm-reads", 1, random_trees_agree_with_a_sorted_array_through_walks_and_turns) {
     struct prng prng;
     prng_seed(&prng, graded_seed(9));
     for (int round = 0; round < 12; round++) {
@@ -305,7 +306,7 @@ RANDOM_TEST("3", 1, random_trees_agree_with_a_sorted_array_through_walks_and_tur
     }
 }
 
-TEST("3", 2, scans_go_as_in_the_example_of_the_lesson) {
+TEST("lsm-reads", 2, scans_go_as_in_the_example_of_the_lesson) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 0, "chalk1=soft granite2=hard marble3=white");
@@ -428,7 +429,8 @@ static void walk_drawn(struct lsm_fixture *f, const struct tree_model *model, bo
     engine_iterator_free(it);
 }
 
-PROPERTY_TEST("3", 2, any_reader_of_a_random_tree_sees_its_own_versions_within_its_bounds, 400) {
+PROPERTY_TEST("lsm-reads", 2, any_reader_of_a_random_tree_sees_its_own_versions_within_its_bounds,
+              400) {
     struct lsm_fixture f;
     lsm_setup(&f);
     struct tree_model model = {.reader = draw_bool() ? 1 + (unsigned)draw_below(20) : 99};

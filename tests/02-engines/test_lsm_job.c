@@ -68,7 +68,7 @@ static void expect_kept(struct flushing *flushing, const char *key, uint64_t seq
     buf_deinit(&internal);
 }
 
-TEST("4", 0, flush_keeps_what_a_reader_of_the_tables_can_need) {
+TEST("manifest", 0, flush_keeps_what_a_reader_of_the_tables_can_need) {
     struct flushing flushing;
     setup(&flushing);
     expect_kept(&flushing, "chalk", 4, WRITE_DELETE, true,
@@ -97,7 +97,7 @@ static void write_table(struct flushing *flushing) {
     assert_ok(job->status, &job->error);
 }
 
-TEST("4", 0, new_table_is_open_and_durable_with_its_name_before_an_edit_names_it) {
+TEST("manifest", 0, new_table_is_open_and_durable_with_its_name_before_an_edit_names_it) {
     struct flushing flushing;
     setup(&flushing);
     write_table(&flushing);
@@ -121,7 +121,7 @@ TEST("4", 0, new_table_is_open_and_durable_with_its_name_before_an_edit_names_it
 
 /* ---- what readers see ----------------------------------------------------------------------- */
 
-TEST("4", 0, table_takes_the_place_of_its_memtable_when_its_edit_is_durable) {
+TEST("manifest", 0, table_takes_the_place_of_its_memtable_when_its_edit_is_durable) {
     struct flushing flushing;
     struct engine_lsm *engine = &flushing.engine;
     struct error error = {0};
@@ -148,7 +148,8 @@ TEST("4", 0, table_takes_the_place_of_its_memtable_when_its_edit_is_durable) {
 }
 
 /* The fixture's memtable deletes the range from m to n at 8, and its table covers a to d. */
-PROPERTY_TEST("4", 0, flush_keeps_only_the_newest_visible_version_and_needed_tombstones, 60) {
+PROPERTY_TEST("manifest", 0, flush_keeps_only_the_newest_visible_version_and_needed_tombstones,
+              60) {
     static const char *const keys[] = {"a", "d", "e", "k", "m", "mm", "n"};
     struct flushing flushing;
     setup(&flushing);
@@ -179,7 +180,7 @@ PROPERTY_TEST("4", 0, flush_keeps_only_the_newest_visible_version_and_needed_tom
     teardown(&flushing);
 }
 
-EXHAUSTIVE_TEST("4", 0, failed_sync_of_a_new_table_or_its_directory_fails_the_flush) {
+EXHAUSTIVE_TEST("manifest", 0, failed_sync_of_a_new_table_or_its_directory_fails_the_flush) {
     struct flushing flushing;
     setup(&flushing);
     struct lsm_job *job = flushing.job;

@@ -86,7 +86,7 @@ static void write_four_edits(struct faulty *f, uint64_t ends[4]) {
     lsm_manifest_unref(manifest);
 }
 
-TEST("4", 0, current_holds_the_name_of_the_new_manifest) {
+TEST("manifest", 0, current_holds_the_name_of_the_new_manifest) {
     struct faulty f;
     struct lsm_manifest *manifest;
     struct file *file;
@@ -108,7 +108,7 @@ TEST("4", 0, current_holds_the_name_of_the_new_manifest) {
     faulty_teardown(&f);
 }
 
-TEST("4", 0, directory_without_a_store_has_no_manifest_and_a_new_one_is_found) {
+TEST("manifest", 0, directory_without_a_store_has_no_manifest_and_a_new_one_is_found) {
     struct faulty f;
     struct lsm_manifest *manifest;
     manifest_setup(&f);
@@ -142,7 +142,7 @@ static enum status compare_edit(void *arg, struct lsm_edit *edit, struct error *
     return STATUS_OK;
 }
 
-TEST("4", 0, edit_is_read_back_with_all_that_was_written) {
+TEST("manifest", 0, edit_is_read_back_with_all_that_was_written) {
     struct faulty f;
     struct lsm_manifest *manifest;
     struct lsm_edit edit;
@@ -173,7 +173,7 @@ static struct file *open_manifest(struct faulty *f) {
 }
 
 /* The power fails while the edit of table 4 is written: whatever part of it reached the disk. */
-TEST("4", 1, edits_come_back_in_order_and_a_torn_last_one_is_cut) {
+TEST("manifest", 1, edits_come_back_in_order_and_a_torn_last_one_is_cut) {
     struct faulty f;
     struct lsm_manifest *manifest;
     struct lsm_edit edit;
@@ -213,7 +213,7 @@ static void expect_all_or_corrupt(struct faulty *f, const char *what, uint64_t a
                  (unsigned long long)at, f->error.message);
 }
 
-TEST("4", 1, synced_edits_that_are_cut_off_or_zeroed_are_corrupt_and_named) {
+TEST("manifest", 1, synced_edits_that_are_cut_off_or_zeroed_are_corrupt_and_named) {
     struct faulty f;
     uint64_t ends[4];
     uint8_t whole[1024], zeros[1024] = {0};
@@ -234,7 +234,7 @@ TEST("4", 1, synced_edits_that_are_cut_off_or_zeroed_are_corrupt_and_named) {
     faulty_teardown(&f);
 }
 
-TEST("4", 1, damage_to_an_edit_with_another_behind_it_is_corrupt_and_named) {
+TEST("manifest", 1, damage_to_an_edit_with_another_behind_it_is_corrupt_and_named) {
     struct faulty f;
     uint64_t ends[4];
     manifest_setup(&f);
@@ -259,7 +259,7 @@ TEST("4", 1, damage_to_an_edit_with_another_behind_it_is_corrupt_and_named) {
     faulty_teardown(&f);
 }
 
-TEST("4", 1, manifest_whose_first_edit_is_gone_is_corrupt) {
+TEST("manifest", 1, manifest_whose_first_edit_is_gone_is_corrupt) {
     struct faulty f;
     uint64_t ends[4];
     struct file *file;
@@ -281,7 +281,7 @@ static enum status refuse_table_3(void *arg, struct lsm_edit *edit, struct error
     return error_set(error, STATUS_CORRUPT, "it does not fit");
 }
 
-TEST("4", 0, edit_that_is_refused_ends_the_reading) {
+TEST("manifest", 0, edit_that_is_refused_ends_the_reading) {
     struct faulty f;
     uint64_t ends[4];
     size_t edits = 0;
@@ -338,13 +338,13 @@ static void crash_between_manifests(enum crash_loss loss) {
     assert_true(at > 8);
 }
 
-TEST("4", 2, after_a_crash_anywhere_current_names_a_whole_manifest) {
+TEST("manifest", 2, after_a_crash_anywhere_current_names_a_whole_manifest) {
     crash_between_manifests(LOSE_ALL_UNSYNCED);
     crash_between_manifests(LOSE_SOME);
 }
 
 /* Keys of every length give records with every amount of padding. */
-PROPERTY_TEST("4", 1, random_manifest_is_replayed_completely_or_reported_as_corrupt, 100) {
+PROPERTY_TEST("manifest", 1, random_manifest_is_replayed_completely_or_reported_as_corrupt, 100) {
     struct faulty f;
     struct lsm_manifest *manifest;
     manifest_setup(&f);
@@ -392,7 +392,7 @@ PROPERTY_TEST("4", 1, random_manifest_is_replayed_completely_or_reported_as_corr
     faulty_teardown(&f);
 }
 
-EXHAUSTIVE_TEST("4", 2, every_fault_in_a_change_of_manifests_leaves_the_old_one_or_the_new) {
+EXHAUSTIVE_TEST("manifest", 2, every_fault_in_a_change_of_manifests_leaves_the_old_one_or_the_new) {
     static const enum fault_kind faults[] = {FAULT_WRITE_ERROR, FAULT_SYNC_ERROR};
     struct faulty f;
     struct lsm_manifest *manifest;

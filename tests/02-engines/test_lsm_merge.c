@@ -61,7 +61,7 @@ static void expect_met(const char *met, const char *expected, const char *walk) 
 
 static const char *const three_runs[] = {"a9=1 c8- e7=1", "a3=1 b2=1 c1=1", "b6=1 d5=1 f4=1"};
 
-TEST("3", 1, merge_goes_from_source_to_source_in_the_order_of_keys) {
+TEST("lsm-reads", 1, merge_goes_from_source_to_source_in_the_order_of_keys) {
     struct runs runs;
     setup(&runs, three_runs, 3);
     char met[NOTES_BYTES] = "";
@@ -74,7 +74,7 @@ TEST("3", 1, merge_goes_from_source_to_source_in_the_order_of_keys) {
     teardown(&runs);
 }
 
-TEST("3", 1, merge_meets_every_version_in_order_and_in_reverse) {
+TEST("lsm-reads", 1, merge_meets_every_version_in_order_and_in_reverse) {
     struct runs runs;
     setup(&runs, three_runs, 3);
     char met[NOTES_BYTES] = "";
@@ -91,7 +91,7 @@ TEST("3", 1, merge_meets_every_version_in_order_and_in_reverse) {
     teardown(&runs);
 }
 
-TEST("3", 1, merge_of_nothing_is_at_its_end) {
+TEST("lsm-reads", 1, merge_of_nothing_is_at_its_end) {
     struct runs runs;
     setup(&runs, (const char *const[]){""}, 1);
     lsm_merge_seek_first(&runs.merge);
@@ -101,7 +101,7 @@ TEST("3", 1, merge_of_nothing_is_at_its_end) {
     teardown(&runs);
 }
 
-TEST("3", 3, merge_turned_round_goes_to_the_neighbour_whichever_source_has_it) {
+TEST("lsm-reads", 3, merge_turned_round_goes_to_the_neighbour_whichever_source_has_it) {
     struct runs runs;
     setup(&runs, three_runs, 3);
     char met[NOTES_BYTES] = "";
@@ -130,7 +130,7 @@ static size_t key_number(struct slice internal) {
     return (size_t)(user.data[0] - 'a') * 26 + (size_t)(user.data[1] - 'a');
 }
 
-RANDOM_TEST("3", 3, merge_agrees_with_a_sorted_array_through_random_steps_and_turns) {
+RANDOM_TEST("lsm-reads", 3, merge_agrees_with_a_sorted_array_through_random_steps_and_turns) {
     struct runs runs;
     struct prng prng;
     static char texts[MANY_RUNS][MANY * 16];
@@ -172,7 +172,7 @@ RANDOM_TEST("3", 3, merge_agrees_with_a_sorted_array_through_random_steps_and_tu
 
 /* ---- a source that fails -------------------------------------------------------------------- */
 
-TEST("3", 2, merge_that_loses_a_source_shows_nothing_and_says_why) {
+TEST("lsm-reads", 2, merge_that_loses_a_source_shows_nothing_and_says_why) {
     struct runs runs;
     setup(&runs, three_runs, 3);
     lsm_damage(&runs.f, runs.f.tables[0]);

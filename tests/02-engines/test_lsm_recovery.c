@@ -37,7 +37,7 @@ static void expect_none(struct faulty *f, const char *key) {
 
 /* ---- restarts ------------------------------------------------------------------------------- */
 
-TEST("4", 2, what_was_flushed_is_there_after_a_restart_and_what_was_not_is_gone) {
+TEST("manifest", 2, what_was_flushed_is_there_after_a_restart_and_what_was_not_is_gone) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 500, 1);
@@ -50,7 +50,7 @@ TEST("4", 2, what_was_flushed_is_there_after_a_restart_and_what_was_not_is_gone)
     faulty_teardown(&f);
 }
 
-TEST("4", 2, newest_of_several_tables_wins_after_a_restart_too) {
+TEST("manifest", 2, newest_of_several_tables_wins_after_a_restart_too) {
     struct faulty f;
     setup_large(&f, false);
     put_number(&f, "both", 1);
@@ -71,7 +71,7 @@ TEST("4", 2, newest_of_several_tables_wins_after_a_restart_too) {
     faulty_teardown(&f);
 }
 
-TEST("4", 2, writes_after_a_restart_are_newer_than_all_before) {
+TEST("manifest", 2, writes_after_a_restart_are_newer_than_all_before) {
     struct faulty f;
     setup_large(&f, false);
     for (uint64_t i = 0; i < 100; i++)
@@ -88,7 +88,7 @@ TEST("4", 2, writes_after_a_restart_are_newer_than_all_before) {
     faulty_teardown(&f);
 }
 
-TEST("4", 2, deleted_range_hides_older_tables_and_nothing_newer_after_a_restart) {
+TEST("manifest", 2, deleted_range_hides_older_tables_and_nothing_newer_after_a_restart) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 100, 1);
@@ -111,7 +111,7 @@ TEST("4", 2, deleted_range_hides_older_tables_and_nothing_newer_after_a_restart)
 
 /* ---- what a flush writes -------------------------------------------------------------------- */
 
-TEST("4", 0, flush_writes_one_version_of_a_key) {
+TEST("manifest", 0, flush_writes_one_version_of_a_key) {
     struct faulty f;
     setup_large(&f, false);
     for (uint64_t i = 0; i < 2000; i++)
@@ -124,7 +124,7 @@ TEST("4", 0, flush_writes_one_version_of_a_key) {
     faulty_teardown(&f);
 }
 
-TEST("4", 0, key_that_came_and_went_in_memory_leaves_no_table) {
+TEST("manifest", 0, key_that_came_and_went_in_memory_leaves_no_table) {
     struct faulty f;
     setup_large(&f, false);
     for (uint64_t i = 0; i < 10; i++) {
@@ -143,7 +143,7 @@ TEST("4", 0, key_that_came_and_went_in_memory_leaves_no_table) {
     faulty_teardown(&f);
 }
 
-TEST("4", 2, log_is_given_up_once_its_writes_are_in_tables) {
+TEST("manifest", 2, log_is_given_up_once_its_writes_are_in_tables) {
     struct faulty f;
     setup_large(&f, true);
     for (uint64_t round = 0; round < 3; round++) {
@@ -159,7 +159,7 @@ TEST("4", 2, log_is_given_up_once_its_writes_are_in_tables) {
     faulty_teardown(&f);
 }
 
-TEST("4", 3, snapshot_reads_the_memtables_that_a_flush_has_replaced) {
+TEST("manifest", 3, snapshot_reads_the_memtables_that_a_flush_has_replaced) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 100, 1);
@@ -174,7 +174,7 @@ TEST("4", 3, snapshot_reads_the_memtables_that_a_flush_has_replaced) {
     faulty_teardown(&f);
 }
 
-TEST("4", 0, lsm_says_would_block_until_somebody_has_waited_for_the_block) {
+TEST("manifest", 0, lsm_says_would_block_until_somebody_has_waited_for_the_block) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 10, 1);
@@ -196,7 +196,7 @@ TEST("4", 0, lsm_says_would_block_until_somebody_has_waited_for_the_block) {
 
 /* ---- what a crash or a bad disk leaves ------------------------------------------------------ */
 
-TEST("4", 0, orphans_of_a_crash_are_removed_when_the_store_opens) {
+TEST("manifest", 0, orphans_of_a_crash_are_removed_when_the_store_opens) {
     struct faulty f;
     struct file *file;
     setup_large(&f, false);
@@ -226,7 +226,7 @@ static char *only_table(struct faulty *f) {
     return path;
 }
 
-TEST("4", 0, missing_or_shortened_table_is_corrupt_and_named) {
+TEST("manifest", 0, missing_or_shortened_table_is_corrupt_and_named) {
     struct faulty f;
     struct file *file;
     uint64_t size;
@@ -250,7 +250,7 @@ TEST("4", 0, missing_or_shortened_table_is_corrupt_and_named) {
 }
 
 /* Without a log nothing else has the rows of the second flush. */
-TEST("4", 1, manifest_that_has_lost_a_flush_is_corrupt_and_no_table_goes) {
+TEST("manifest", 1, manifest_that_has_lost_a_flush_is_corrupt_and_no_table_goes) {
     struct faulty f;
     struct file *file;
     uint64_t size;
@@ -273,7 +273,7 @@ TEST("4", 1, manifest_that_has_lost_a_flush_is_corrupt_and_no_table_goes) {
     faulty_teardown(&f);
 }
 
-TEST("4", 0, full_disk_fails_the_flush_and_nothing_else) {
+TEST("manifest", 0, full_disk_fails_the_flush_and_nothing_else) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 20, 1);
@@ -287,7 +287,7 @@ TEST("4", 0, full_disk_fails_the_flush_and_nothing_else) {
     faulty_teardown(&f);
 }
 
-TEST("4", 0, failed_sync_stops_the_engine) {
+TEST("manifest", 0, failed_sync_stops_the_engine) {
     struct faulty f;
     setup_large(&f, false);
     lsm_store_fill(&f, 0, 20, 1);
@@ -364,12 +364,12 @@ static void crash_everywhere(bool own_log, enum crash_loss loss) {
     assert_true(at > 25);
 }
 
-TEST("4", 2, crash_at_any_operation_of_flush_and_recovery_leaves_what_was_flushed) {
+TEST("manifest", 2, crash_at_any_operation_of_flush_and_recovery_leaves_what_was_flushed) {
     crash_everywhere(false, LOSE_ALL_UNSYNCED);
     crash_everywhere(false, LOSE_SOME);
 }
 
-TEST("4", 2, crash_at_any_operation_with_an_own_log_leaves_what_was_synced) {
+TEST("manifest", 2, crash_at_any_operation_with_an_own_log_leaves_what_was_synced) {
     crash_everywhere(true, LOSE_ALL_UNSYNCED);
     crash_everywhere(true, LOSE_SOME);
 }

@@ -8,7 +8,7 @@
 #include "lsm_store.h"
 #include "mem.h"
 
-TEST("5", 3, snapshot_reads_what_compactions_have_replaced_and_its_files_go_after_it) {
+TEST("compaction", 3, snapshot_reads_what_compactions_have_replaced_and_its_files_go_after_it) {
     struct faulty f;
     lsm_store_setup(&f);
     lsm_store_fill(&f, 0, 2000, 1);
@@ -27,7 +27,7 @@ TEST("5", 3, snapshot_reads_what_compactions_have_replaced_and_its_files_go_afte
     faulty_teardown(&f);
 }
 
-TEST("5", 3, iterator_walks_on_while_its_tables_are_compacted_away) {
+TEST("compaction", 3, iterator_walks_on_while_its_tables_are_compacted_away) {
     struct faulty f;
     lsm_store_setup(&f);
     lsm_store_fill(&f, 0, 1000, 1);
@@ -47,7 +47,7 @@ TEST("5", 3, iterator_walks_on_while_its_tables_are_compacted_away) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, tree_grows_levels_and_gives_back_every_key_after_a_restart) {
+TEST("compaction", 0, tree_grows_levels_and_gives_back_every_key_after_a_restart) {
     struct faulty f;
     lsm_store_setup(&f);
     for (uint64_t i = 0; i < 6000; i++)
@@ -63,7 +63,7 @@ TEST("5", 0, tree_grows_levels_and_gives_back_every_key_after_a_restart) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, overwritten_values_leave_the_disk) {
+TEST("compaction", 0, overwritten_values_leave_the_disk) {
     struct faulty f;
     lsm_store_setup(&f);
     lsm_store_fill(&f, 0, 1000, 0);
@@ -91,7 +91,7 @@ static void delete_keys(struct faulty *f, uint64_t from, uint64_t to, uint64_t s
 }
 
 /* A queue: what comes in at one end is deleted at the other. */
-TEST("5", 0, deleted_keys_leave_the_disk_and_so_do_their_marks) {
+TEST("compaction", 0, deleted_keys_leave_the_disk_and_so_do_their_marks) {
     struct faulty f;
     lsm_store_setup(&f);
     uint64_t first = 0;
@@ -111,7 +111,7 @@ TEST("5", 0, deleted_keys_leave_the_disk_and_so_do_their_marks) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, deleted_ranges_leave_the_disk) {
+TEST("compaction", 0, deleted_ranges_leave_the_disk) {
     struct faulty f;
     lsm_store_setup(&f);
     lsm_store_fill(&f, 0, 5000, 1);
@@ -135,7 +135,7 @@ TEST("5", 0, deleted_ranges_leave_the_disk) {
 }
 
 /* Tables that overlap nothing may change levels as they are: nothing was applied to them. */
-TEST("5", 0, deleted_range_hides_tables_that_only_moved_after_restarts_too) {
+TEST("compaction", 0, deleted_range_hides_tables_that_only_moved_after_restarts_too) {
     struct faulty f;
     lsm_store_setup(&f);
     for (uint64_t i = 0; i < 3; i++) {
@@ -161,7 +161,7 @@ TEST("5", 0, deleted_range_hides_tables_that_only_moved_after_restarts_too) {
 }
 
 /* Old versions in lower levels, deletions above, and values again above those. */
-TEST("5", 0, deleted_keys_stay_deleted_however_deep_their_old_versions_lie) {
+TEST("compaction", 0, deleted_keys_stay_deleted_however_deep_their_old_versions_lie) {
     struct faulty f;
     lsm_store_setup(&f);
     char key[16];
@@ -185,7 +185,7 @@ TEST("5", 0, deleted_keys_stay_deleted_however_deep_their_old_versions_lie) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, lsm_is_busy_while_it_is_behind_and_takes_the_write_later) {
+TEST("compaction", 0, lsm_is_busy_while_it_is_behind_and_takes_the_write_later) {
     struct faulty f;
     lsm_store_setup(&f);
     size_t busy = 0;
@@ -206,7 +206,7 @@ TEST("5", 0, lsm_is_busy_while_it_is_behind_and_takes_the_write_later) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, background_flushes_and_compactions_keep_up_while_the_loop_runs) {
+TEST("compaction", 0, background_flushes_and_compactions_keep_up_while_the_loop_runs) {
     struct faulty f;
     lsm_store_setup(&f);
     char key[16];
@@ -225,7 +225,7 @@ TEST("5", 0, background_flushes_and_compactions_keep_up_while_the_loop_runs) {
     faulty_teardown(&f);
 }
 
-TEST("5", 0, engine_closes_with_its_jobs_under_way) {
+TEST("compaction", 0, engine_closes_with_its_jobs_under_way) {
     const char *dir = harness_memory_tmpdir();
     for (int rounds = 0; rounds < 20; rounds++) {
         struct faulty f;
@@ -316,7 +316,7 @@ static void crash_in_compactions(enum crash_loss loss) {
     assert_true(at > 60);
 }
 
-TEST("5", 2, crash_at_any_operation_of_a_compaction_leaves_every_key_as_it_was_flushed) {
+TEST("compaction", 2, crash_at_any_operation_of_a_compaction_leaves_every_key_as_it_was_flushed) {
     crash_in_compactions(LOSE_ALL_UNSYNCED);
     crash_in_compactions(LOSE_SOME);
 }

@@ -14,7 +14,7 @@ static void expect(struct lsm_fixture *f, const char *key, const char *value) {
 
 /* ---- one key -------------------------------------------------------------------------------- */
 
-TEST("3", 1, newest_version_is_found_wherever_it_lies) {
+TEST("lsm-reads", 1, newest_version_is_found_wherever_it_lies) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 2, "a1=level2 b1=level2 c1=level2 d1=level2 e1=level2 x1=level2");
@@ -33,7 +33,7 @@ TEST("3", 1, newest_version_is_found_wherever_it_lies) {
     lsm_teardown(&f);
 }
 
-TEST("3", 1, key_is_found_in_the_table_of_a_level_that_takes_it_in) {
+TEST("lsm-reads", 1, key_is_found_in_the_table_of_a_level_that_takes_it_in) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "b1=1 d2=2");
@@ -47,7 +47,7 @@ TEST("3", 1, key_is_found_in_the_table_of_a_level_that_takes_it_in) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, deletion_hides_what_lies_below_it) {
+TEST("lsm-reads", 2, deletion_hides_what_lies_below_it) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 2, "a1=v b1=v c1=v d1=v");
@@ -62,7 +62,7 @@ TEST("3", 2, deletion_hides_what_lies_below_it) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, reader_sees_nothing_that_is_newer_than_its_sequence_number) {
+TEST("lsm-reads", 2, reader_sees_nothing_that_is_newer_than_its_sequence_number) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 0, "a1=first b2=b");
@@ -78,7 +78,7 @@ TEST("3", 2, reader_sees_nothing_that_is_newer_than_its_sequence_number) {
     lsm_teardown(&f);
 }
 
-TEST("3", 2, range_tombstone_hides_what_is_older_in_its_range) {
+TEST("lsm-reads", 2, range_tombstone_hides_what_is_older_in_its_range) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=v b1=v c1=v d1=v e1=v f1=v");
@@ -101,7 +101,7 @@ TEST("3", 2, range_tombstone_hides_what_is_older_in_its_range) {
     lsm_teardown(&f);
 }
 
-TEST("3", 0, reader_of_what_is_flushed_does_not_see_the_memtables) {
+TEST("lsm-reads", 0, reader_of_what_is_flushed_does_not_see_the_memtables) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 0, "a1=flushed");
@@ -116,7 +116,7 @@ TEST("3", 0, reader_of_what_is_flushed_does_not_see_the_memtables) {
     lsm_teardown(&f);
 }
 
-TEST("3", 3, damaged_table_ends_the_search_instead_of_showing_what_is_older) {
+TEST("lsm-reads", 3, damaged_table_ends_the_search_instead_of_showing_what_is_older) {
     struct lsm_fixture f;
     lsm_setup(&f);
     lsm_add_table(&f, 1, "a1=old");

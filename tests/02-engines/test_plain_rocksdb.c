@@ -156,7 +156,7 @@ static void expect_scan(struct slice start, struct slice end, size_t wanted, con
                  rows.text, expected);
 }
 
-TEST("0.1", 0, open_creates_a_database) {
+TEST("store.1", 0, open_creates_a_database) {
     create_store();
     assert_int_equal(0, memtable_entries());
     rocksdb_close(store.db);
@@ -164,14 +164,14 @@ TEST("0.1", 0, open_creates_a_database) {
     rocksdb_writeoptions_destroy(store.write_options);
 }
 
-TEST("0.2", 0, close_unlocks_the_directory) {
+TEST("store.2", 0, close_unlocks_the_directory) {
     create_store();
     close_store();
     open_store();
     close_store();
 }
 
-TEST("0.2", 4, opening_a_locked_directory_fails) {
+TEST("store.2", 4, opening_a_locked_directory_fails) {
     create_store();
     struct plain_rocksdb *second = MEM_NEW(struct plain_rocksdb);
     expect_failure(plain_rocksdb_open(second, directory, MEMTABLE_BYTES, &error),
@@ -180,7 +180,7 @@ TEST("0.2", 4, opening_a_locked_directory_fails) {
     close_store();
 }
 
-TEST("0.3", 1, every_write_syncs_the_log) {
+TEST("store.3", 1, every_write_syncs_the_log) {
     create_store();
     write_one(PUT("a", "1"));
     write_one(DELETE("a"));
@@ -189,7 +189,7 @@ TEST("0.3", 1, every_write_syncs_the_log) {
     close_store();
 }
 
-TEST("0.3", 2, a_batch_is_one_log_record) {
+TEST("store.3", 2, a_batch_is_one_log_record) {
     create_store();
     struct plain_rocksdb_op ops[] = {PUT("alice", "50"), PUT("bob", "150"), DELETE("carol")};
     assert_ok(plain_rocksdb_write(&store, ops, ARRAY_LEN(ops), &error), &error);
@@ -199,7 +199,7 @@ TEST("0.3", 2, a_batch_is_one_log_record) {
     close_store();
 }
 
-TEST("0.3", 0, the_memtable_keeps_to_its_size) {
+TEST("store.3", 0, the_memtable_keeps_to_its_size) {
     static const char quarter[MEMTABLE_BYTES / 4];
     create_store();
     for (int i = 0; i < 8; i++)
@@ -208,7 +208,7 @@ TEST("0.3", 0, the_memtable_keeps_to_its_size) {
     close_store();
 }
 
-TEST("0.3", 4, a_failed_write_is_reported) {
+TEST("store.3", 4, a_failed_write_is_reported) {
     create_store();
     reopen_with_defaults(true);
     expect_failure(plain_rocksdb_write(&store, &PUT("a", "1"), 1, &error),
@@ -216,7 +216,7 @@ TEST("0.3", 4, a_failed_write_is_reported) {
     close_store();
 }
 
-TEST("0.4", 0, get_returns_the_newest_value) {
+TEST("store.4", 0, get_returns_the_newest_value) {
     create_store();
     expect_get(DELETE("stone"));
     struct plain_rocksdb_op ops[] = {PUT("stone", "granite"), PUT("stone", "slate"),
@@ -228,7 +228,7 @@ TEST("0.4", 0, get_returns_the_newest_value) {
     close_store();
 }
 
-TEST("0.4", 0, keys_and_values_may_be_empty_or_long_or_hold_zero_bytes) {
+TEST("store.4", 0, keys_and_values_may_be_empty_or_long_or_hold_zero_bytes) {
     static const char zeros[70000];
     struct slice long_bytes = slice_of(zeros, sizeof(zeros));
     struct plain_rocksdb_op ops[] = {PUT("empty value", ""), PUT("", "empty key"),
@@ -241,7 +241,7 @@ TEST("0.4", 0, keys_and_values_may_be_empty_or_long_or_hold_zero_bytes) {
     close_store();
 }
 
-TEST("0.4", 2, the_last_operation_of_a_batch_on_a_key_wins) {
+TEST("store.4", 2, the_last_operation_of_a_batch_on_a_key_wins) {
     create_store();
     struct plain_rocksdb_op ops[] = {PUT("a", "1"), DELETE("b"), DELETE("a"), PUT("b", "2")};
     assert_ok(plain_rocksdb_write(&store, ops, ARRAY_LEN(ops), &error), &error);
@@ -250,7 +250,7 @@ TEST("0.4", 2, the_last_operation_of_a_batch_on_a_key_wins) {
     close_store();
 }
 
-TEST("0.4", 4, get_reports_a_corrupt_sstable) {
+TEST("store.4", 4, get_reports_a_corrupt_sstable) {
     struct buf value = BUF_INIT;
     create_corrupt_store();
     expect_failure(plain_rocksdb_get(&store, SLICE_LITERAL("b"), &value, &error),
@@ -261,7 +261,7 @@ TEST("0.4", 4, get_reports_a_corrupt_sstable) {
 
 /* An iterator pins the block that it is on. This test comes first, because RocksDB may abort when
  * it is closed with an iterator left open. */
-TEST("0.5", 0, a_scan_that_ends_early_destroys_its_iterator) {
+TEST("store.5", 0, a_scan_that_ends_early_destroys_its_iterator) {
     create_store();
     write_one(PUT("a", "1"));
     write_one(PUT("b", "2"));
@@ -276,7 +276,7 @@ TEST("0.5", 0, a_scan_that_ends_early_destroys_its_iterator) {
     close_store();
 }
 
-TEST("0.5", 3, scan_visits_its_range_in_order) {
+TEST("store.5", 3, scan_visits_its_range_in_order) {
     create_store();
     write_one(PUT("c", "3"));
     write_one(PUT("a", "1"));
@@ -290,7 +290,7 @@ TEST("0.5", 3, scan_visits_its_range_in_order) {
     close_store();
 }
 
-TEST("0.5", 3, a_scan_compares_every_byte_of_its_bounds) {
+TEST("store.5", 3, a_scan_compares_every_byte_of_its_bounds) {
     create_store();
     write_one(PUT("a", "1"));
     write_one(PUT("a\0b", "2"));
@@ -304,7 +304,7 @@ TEST("0.5", 3, a_scan_compares_every_byte_of_its_bounds) {
     close_store();
 }
 
-TEST("0.5", 4, scan_reports_a_corrupt_sstable) {
+TEST("store.5", 4, scan_reports_a_corrupt_sstable) {
     const struct {
         const char *start, *end, *call;
     } scans[] = {{"", "", "a scan that reached a corrupt block"},
@@ -322,7 +322,7 @@ TEST("0.5", 4, scan_reports_a_corrupt_sstable) {
     close_store();
 }
 
-TEST("0.6", 0, flush_moves_the_memtable_into_an_sstable) {
+TEST("store.6", 0, flush_moves_the_memtable_into_an_sstable) {
     create_store();
     for (unsigned long flushes = 1; flushes <= 3; flushes++) {
         write_one(PUT("stone", "granite"));
@@ -333,7 +333,7 @@ TEST("0.6", 0, flush_moves_the_memtable_into_an_sstable) {
     close_store();
 }
 
-TEST("0.6", 4, a_failed_flush_is_reported) {
+TEST("store.6", 4, a_failed_flush_is_reported) {
     create_store();
     reopen_with_defaults(true);
     expect_failure(plain_rocksdb_flush(&store, &error), "a flush that RocksDB refused",
@@ -373,7 +373,7 @@ static void scan_random_range(const struct plain_rocksdb_op *model) {
     expect_scan(model[start].key, model[end].key, wanted, expected.text);
 }
 
-PROPERTY_TEST("0.6", 0, random_batches_flushes_and_restarts_agree_with_an_array, 20) {
+PROPERTY_TEST("store.6", 0, random_batches_flushes_and_restarts_agree_with_an_array, 20) {
     struct plain_rocksdb_op model[MODEL_KEYS] = {DELETE(""),     DELETE("a"),  DELETE("a\0"),
                                                  DELETE("a\0b"), DELETE("ab"), DELETE("\xff")};
     create_store();

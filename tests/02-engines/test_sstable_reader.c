@@ -64,7 +64,7 @@ static struct sstable *open_table(struct shelf_of_tables *f) {
 
 static const struct block_access alone = {0};
 
-TEST("2", 1, table_gives_back_its_entries_both_ways) {
+TEST("sstables", 1, table_gives_back_its_entries_both_ways) {
     struct shelf_of_tables f;
     setup(&f);
     struct sstable *table = open_table(&f);
@@ -115,7 +115,7 @@ static enum status read_all(struct shelf_of_tables *f, struct slice bytes) {
     return status;
 }
 
-TEST("2", 3, damage_anywhere_in_a_table_is_corrupt_and_names_file_and_offset) {
+TEST("sstables", 3, damage_anywhere_in_a_table_is_corrupt_and_names_file_and_offset) {
     struct shelf_of_tables f;
     setup(&f);
     size_t step = f.bytes.len / 300;
@@ -158,7 +158,7 @@ static void find_alike(size_t *first, size_t *second, size_t *len) {
     fail_msg("no two blocks of the table are alike");
 }
 
-TEST("2", 3, block_that_lies_in_the_place_of_another_is_corrupt) {
+TEST("sstables", 3, block_that_lies_in_the_place_of_another_is_corrupt) {
     struct shelf_of_tables f;
     setup(&f);
     size_t first = 0, second = 0, len = 0;
@@ -171,7 +171,7 @@ TEST("2", 3, block_that_lies_in_the_place_of_another_is_corrupt) {
     teardown(&f);
 }
 
-TEST("2", 0, reader_without_wait_gets_only_what_is_in_the_cache) {
+TEST("sstables", 0, reader_without_wait_gets_only_what_is_in_the_cache) {
     struct shelf_of_tables f;
     setup(&f);
     struct sstable *table = open_table(&f);
@@ -215,7 +215,7 @@ static size_t harm_data_blocks(struct shelf_of_tables *f, struct file *file, siz
     return at;
 }
 
-PROPERTY_TEST("2", 3, random_table_is_read_back_up_to_its_first_damaged_block, 150) {
+PROPERTY_TEST("sstables", 3, random_table_is_read_back_up_to_its_first_damaged_block, 150) {
     static const uint8_t zeros[5000];
     struct shelf_of_tables f = {0};
     struct log log;

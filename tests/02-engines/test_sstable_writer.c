@@ -32,7 +32,7 @@ static void expect_block(const struct block_iterator *it, int number, struct sli
                  number, (int)offset, (int)len, (int)found_offset, (int)found_len);
 }
 
-TEST("2", 0, index_names_each_block_by_its_last_key_and_its_place) {
+TEST("sstables", 0, index_names_each_block_by_its_last_key_and_its_place) {
     struct sstable_writer writer;
     struct buf key = BUF_INIT, last = BUF_INIT;
     uint8_t value[500] = {0};

@@ -36,7 +36,7 @@ static void expect_next(struct slice *rest, const char *expected) {
         fail_msg("the next operation of the batch reads \"%s\", not \"%s\"", found, expected);
 }
 
-TEST("1", 1, operations_come_back_in_the_order_in_which_they_were_added) {
+TEST("interface", 1, operations_come_back_in_the_order_in_which_they_were_added) {
     struct write_batch batch;
     fill(&batch);
     struct slice rest = write_batch_encoded(&batch);
@@ -48,7 +48,7 @@ TEST("1", 1, operations_come_back_in_the_order_in_which_they_were_added) {
     write_batch_deinit(&batch);
 }
 
-TEST("1", 0, range_that_ends_at_its_start_is_not_recorded) {
+TEST("interface", 0, range_that_ends_at_its_start_is_not_recorded) {
     struct write_batch batch;
     write_batch_init(&batch);
     write_batch_delete_range(&batch, text("b"), text("b"));
@@ -61,7 +61,7 @@ TEST("1", 0, range_that_ends_at_its_start_is_not_recorded) {
     write_batch_deinit(&batch);
 }
 
-TEST("1", 1, encoded_batch_from_outside_is_taken_whole) {
+TEST("interface", 1, encoded_batch_from_outside_is_taken_whole) {
     struct write_batch batch, copy;
     fill(&batch);
     write_batch_init(&copy);
@@ -75,7 +75,7 @@ TEST("1", 1, encoded_batch_from_outside_is_taken_whole) {
     write_batch_deinit(&copy);
 }
 
-TEST("1", 1, batch_cut_at_any_byte_is_refused_or_ends_between_operations) {
+TEST("interface", 1, batch_cut_at_any_byte_is_refused_or_ends_between_operations) {
     struct write_batch batch, copy;
     fill(&batch);
     write_batch_init(&copy);
@@ -100,7 +100,7 @@ TEST("1", 1, batch_cut_at_any_byte_is_refused_or_ends_between_operations) {
     write_batch_deinit(&copy);
 }
 
-TEST("1", 1, range_without_keys_and_oversized_keys_from_outside_are_refused) {
+TEST("interface", 1, range_without_keys_and_oversized_keys_from_outside_are_refused) {
     struct write_batch batch;
     write_batch_init(&batch);
     static const uint8_t backwards[] = {WRITE_DELETE_RANGE, 1, 'b', 1, 'a'};
@@ -116,7 +116,8 @@ TEST("1", 1, range_without_keys_and_oversized_keys_from_outside_are_refused) {
 }
 
 /* The operation is followed by another, is cut short, or has an unknown kind. */
-PROPERTY_TEST("1", 1, any_operation_is_decoded_if_it_is_complete_and_of_a_known_kind, 2000) {
+PROPERTY_TEST("interface", 1, any_operation_is_decoded_if_it_is_complete_and_of_a_known_kind,
+              2000) {
     static const uint8_t kinds[] = {WRITE_PUT, WRITE_DELETE, WRITE_DELETE_RANGE};
     uint8_t kind = draw_chance(25) ? (uint8_t)draw_u64(0, 255) : draw_from(kinds);
     struct slice key = draw_slice(draw_chance(3) ? 200 : 3, "ab");

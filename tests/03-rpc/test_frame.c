@@ -59,7 +59,7 @@ static void expect(enum status expected, struct slice input, const char *what) {
                  status_name(expected));
 }
 
-TEST("1.1", 0, header_holds_each_field_in_its_place) {
+TEST("frames.1", 0, header_holds_each_field_in_its_place) {
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame sent = sample(SLICE_EMPTY);
     memset(header, 0xee, sizeof(header));
@@ -76,7 +76,7 @@ TEST("1.1", 0, header_holds_each_field_in_its_place) {
     if (load_u64le(header + 32) != 42) fail_msg("the trace id is not at byte 32");
 }
 
-TEST("1.1", 3, check_covers_the_finished_header) {
+TEST("frames.1", 3, check_covers_the_finished_header) {
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame sent = sample(SLICE_EMPTY);
     memset(header, 0xee, sizeof(header));
@@ -90,7 +90,7 @@ TEST("1.1", 3, check_covers_the_finished_header) {
                  found, check);
 }
 
-TEST("1.2", 0, frame_is_taken_apart_field_by_field) {
+TEST("frames.2", 0, frame_is_taken_apart_field_by_field) {
     struct buf bytes = BUF_INIT;
     struct frame sent = sample(SLICE_LITERAL("hello")), got;
     append(&bytes, &sent);
@@ -109,7 +109,7 @@ TEST("1.2", 0, frame_is_taken_apart_field_by_field) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 0, frame_cut_at_any_byte_is_incomplete_and_says_how_much_it_needs) {
+TEST("frames.2", 0, frame_cut_at_any_byte_is_incomplete_and_says_how_much_it_needs) {
     struct buf bytes = BUF_INIT;
     struct frame sent = sample(SLICE_LITERAL("hello")), got;
     append(&bytes, &sent);
@@ -128,7 +128,7 @@ TEST("1.2", 0, frame_cut_at_any_byte_is_incomplete_and_says_how_much_it_needs) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 0, frames_that_follow_one_another_come_out_one_by_one) {
+TEST("frames.2", 0, frames_that_follow_one_another_come_out_one_by_one) {
     struct buf bytes = BUF_INIT;
     for (uint64_t i = 0; i < 10; i++) {
         struct frame sent = sample(slice_of("0123456789", i));
@@ -150,7 +150,7 @@ TEST("1.2", 0, frames_that_follow_one_another_come_out_one_by_one) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 2, oversize_frame_is_refused_from_its_header_alone) {
+TEST("frames.2", 2, oversize_frame_is_refused_from_its_header_alone) {
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame sent = sample(SLICE_EMPTY), got;
     lay_out(&sent, 101, header);
@@ -167,7 +167,7 @@ TEST("1.2", 2, oversize_frame_is_refused_from_its_header_alone) {
     expect(STATUS_WOULD_BLOCK, slice_of(header, sizeof(header)), "100 bytes where 100 are allowed");
 }
 
-TEST("1.2", 3, header_with_any_bit_flipped_is_found) {
+TEST("frames.2", 3, header_with_any_bit_flipped_is_found) {
     struct buf bytes = BUF_INIT;
     struct frame sent = sample(SLICE_LITERAL("hello"));
     append(&bytes, &sent);
@@ -181,7 +181,7 @@ TEST("1.2", 3, header_with_any_bit_flipped_is_found) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 3, header_read_one_byte_out_of_step_is_found) {
+TEST("frames.2", 3, header_read_one_byte_out_of_step_is_found) {
     struct buf bytes = BUF_INIT;
     struct frame sent = sample(SLICE_LITERAL("hello"));
     append(&bytes, &sent);
@@ -191,7 +191,7 @@ TEST("1.2", 3, header_read_one_byte_out_of_step_is_found) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 3, unknown_kind_or_flag_is_refused_even_with_a_right_check) {
+TEST("frames.2", 3, unknown_kind_or_flag_is_refused_even_with_a_right_check) {
     uint8_t header[FRAME_HEADER_BYTES];
     struct frame sent = sample(SLICE_EMPTY);
     sent.kind = FRAME_KIND_END;
@@ -206,7 +206,7 @@ TEST("1.2", 3, unknown_kind_or_flag_is_refused_even_with_a_right_check) {
     expect(STATUS_INVALID, slice_of(header, sizeof(header)), "a flag is unknown");
 }
 
-TEST("1.2", 3, random_bytes_are_no_frame) {
+TEST("frames.2", 3, random_bytes_are_no_frame) {
     struct prng prng;
     prng_seed(&prng, 3);
     for (int round = 0; round < 20000; round++) {
@@ -221,7 +221,7 @@ TEST("1.2", 3, random_bytes_are_no_frame) {
     }
 }
 
-TEST("1.2", 0, frame_comes_back_as_it_was_sent) {
+TEST("frames.2", 0, frame_comes_back_as_it_was_sent) {
     struct buf bytes = BUF_INIT;
     struct frame sent = sample(SLICE_LITERAL("hello")), got;
     frame_append(&bytes, &sent);
@@ -233,7 +233,7 @@ TEST("1.2", 0, frame_comes_back_as_it_was_sent) {
     buf_deinit(&bytes);
 }
 
-TEST("1.2", 0, input_is_decoded_as_in_the_example_of_the_lesson) {
+TEST("frames.2", 0, input_is_decoded_as_in_the_example_of_the_lesson) {
     static const struct {
         size_t from, len;
         enum status status;
@@ -281,7 +281,7 @@ static struct frame draw_frame(bool may_be_invalid) {
     return frame;
 }
 
-PROPERTY_TEST("1.1", 0, any_header_has_the_documented_bytes, 1000) {
+PROPERTY_TEST("frames.1", 0, any_header_has_the_documented_bytes, 1000) {
     struct frame frame = draw_frame(false);
     size_t payload_len = (size_t)draw_u64(0, UINT32_MAX);
     uint8_t expected[FRAME_HEADER_BYTES], header[FRAME_HEADER_BYTES];
@@ -295,7 +295,7 @@ PROPERTY_TEST("1.1", 0, any_header_has_the_documented_bytes, 1000) {
     }
 }
 
-PROPERTY_TEST("1.2", 0, any_input_is_classified_by_its_header_its_length_and_the_limit, 3000) {
+PROPERTY_TEST("frames.2", 0, any_input_is_classified_by_its_header_its_length_and_the_limit, 3000) {
     struct frame frame = draw_frame(true), out;
     size_t limit = draw_chance(20) ? SIZE_MAX : (size_t)draw_u64(0, 300);
     size_t payload_len = (size_t)draw_u64(0, draw_chance(20) ? UINT32_MAX : 300);

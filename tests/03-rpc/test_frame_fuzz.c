@@ -88,7 +88,7 @@ static void mutate(struct prng *prng, struct buf *bytes) {
     }
 }
 
-RANDOM_TEST("1.2", 3, bytes_that_were_tampered_with_never_decode_to_something_else) {
+RANDOM_TEST("frames.2", 3, bytes_that_were_tampered_with_never_decode_to_something_else) {
     TEST_LIMIT(60000);
     const char *wanted = getenv("CAIRN_FUZZ");
     unsigned long rounds = wanted ? strtoul(wanted, NULL, 10) : ROUNDS;

@@ -137,7 +137,7 @@ static void assert_stored(int invariant, const char *what, struct slice key, uin
 
 /* ---- counter_load --------------------------------------------------------------------------- */
 
-TEST("0.1", 0, a_stored_reply_is_loaded) {
+TEST("service.1", 0, a_stored_reply_is_loaded) {
     CounterReply reply = COUNTER_REPLY__INIT;
     open_store();
     put_reply(KEY, 300, -7);
@@ -146,7 +146,7 @@ TEST("0.1", 0, a_stored_reply_is_loaded) {
     close_store();
 }
 
-TEST("0.1", 0, a_missing_key_loads_as_zero) {
+TEST("service.1", 0, a_missing_key_loads_as_zero) {
     CounterReply reply = {.sequence = 9, .total = 9};
     open_store();
     assert_status(STATUS_OK, counter_load(store.engine, KEY, &reply, &error));
@@ -156,7 +156,7 @@ TEST("0.1", 0, a_missing_key_loads_as_zero) {
     close_store();
 }
 
-TEST("0.1", 0, a_loaded_reply_does_not_point_into_freed_memory) {
+TEST("service.1", 0, a_loaded_reply_does_not_point_into_freed_memory) {
     CounterReply reply = COUNTER_REPLY__INIT;
     open_store();
     note("a newer program stored sequence 3, total -7, and a field with the unknown number 3");
@@ -169,7 +169,7 @@ TEST("0.1", 0, a_loaded_reply_does_not_point_into_freed_memory) {
     close_store();
 }
 
-TEST("0.1", 0, malformed_stored_bytes_are_corrupt) {
+TEST("service.1", 0, malformed_stored_bytes_are_corrupt) {
     CounterReply reply = COUNTER_REPLY__INIT;
     open_store();
     put_raw(KEY, MALFORMED);
@@ -178,7 +178,7 @@ TEST("0.1", 0, malformed_stored_bytes_are_corrupt) {
     close_store();
 }
 
-TEST("0.1", 0, a_failed_read_is_not_taken_for_zero) {
+TEST("service.1", 0, a_failed_read_is_not_taken_for_zero) {
     CounterReply reply = COUNTER_REPLY__INIT;
     open_store();
     store.get_result = STATUS_IO;
@@ -194,7 +194,7 @@ static enum status save_twelve(void) {
     return counter_save(store.engine, &request, &reply, &error);
 }
 
-TEST("0.2", 4, a_saved_reply_survives_a_power_failure) {
+TEST("service.2", 4, a_saved_reply_survives_a_power_failure) {
     struct counter_key key;
     open_store();
     assert_ok(save_twelve(), &error);
@@ -204,7 +204,7 @@ TEST("0.2", 4, a_saved_reply_survives_a_power_failure) {
     close_store();
 }
 
-TEST("0.2", 2, both_keys_are_written_in_one_batch) {
+TEST("service.2", 2, both_keys_are_written_in_one_batch) {
     open_store();
     assert_ok(save_twelve(), &error);
     assert_holds(2, store.writes == 1, "%u batches were written, and a crash can separate them",
@@ -212,7 +212,7 @@ TEST("0.2", 2, both_keys_are_written_in_one_batch) {
     close_store();
 }
 
-TEST("0.2", 4, save_returns_the_error_of_a_failed_write_or_sync) {
+TEST("service.2", 4, save_returns_the_error_of_a_failed_write_or_sync) {
     open_store();
     store.write_result = STATUS_BUSY;
     assert_status(STATUS_BUSY, save_twelve());
@@ -252,7 +252,7 @@ static void assert_refused(int invariant, uint64_t client, uint64_t sequence, ch
     assert_holds(0, error.status == STATUS_INVALID, "the error was not filled in with error_set");
 }
 
-TEST("0.3", 3, requests_go_as_in_the_example_of_the_lesson) {
+TEST("service.3", 3, requests_go_as_in_the_example_of_the_lesson) {
     open_store();
     assert_adds(0, 7, 1, "stones", 5, 5);
     assert_adds(0, 9, 1, "stones", 2, 7);
@@ -262,7 +262,7 @@ TEST("0.3", 3, requests_go_as_in_the_example_of_the_lesson) {
     close_store();
 }
 
-TEST("0.3", 2, a_duplicate_is_recognized_from_the_engine_alone) {
+TEST("service.3", 2, a_duplicate_is_recognized_from_the_engine_alone) {
     struct counter_key key;
     open_store();
     note("before a restart, client 7's request 4 got the total 30; \"stones\" is now 50");
@@ -274,7 +274,7 @@ TEST("0.3", 2, a_duplicate_is_recognized_from_the_engine_alone) {
     close_store();
 }
 
-TEST("0.3", 4, a_duplicate_is_not_acknowledged_while_syncs_fail) {
+TEST("service.3", 4, a_duplicate_is_not_acknowledged_while_syncs_fail) {
     CounterReply reply;
     open_store();
     note("every sync fails");
@@ -285,7 +285,7 @@ TEST("0.3", 4, a_duplicate_is_not_acknowledged_while_syncs_fail) {
     close_store();
 }
 
-TEST("0.3", 0, apply_returns_the_error_of_either_read) {
+TEST("service.3", 0, apply_returns_the_error_of_either_read) {
     CounterReply reply;
     open_store();
     store.get_result = STATUS_IO;
@@ -297,7 +297,7 @@ TEST("0.3", 0, apply_returns_the_error_of_either_read) {
     close_store();
 }
 
-TEST("0.3", 0, sequence_zero_and_a_long_name_are_invalid) {
+TEST("service.3", 0, sequence_zero_and_a_long_name_are_invalid) {
     char name[COUNTER_NAME_BYTES_MAX + 2] = {0};
     open_store();
     assert_refused(0, 7, 0, "stones", 5);
@@ -308,7 +308,7 @@ TEST("0.3", 0, sequence_zero_and_a_long_name_are_invalid) {
     close_store();
 }
 
-TEST("0.3", 0, a_total_that_would_overflow_is_invalid) {
+TEST("service.3", 0, a_total_that_would_overflow_is_invalid) {
     open_store();
     assert_adds(0, 7, 1, "high", INT64_MAX, INT64_MAX);
     assert_refused(0, 7, 2, "high", 1);
@@ -317,7 +317,7 @@ TEST("0.3", 0, a_total_that_would_overflow_is_invalid) {
     close_store();
 }
 
-TEST("0.3", 3, the_largest_numbers_are_stored_whole) {
+TEST("service.3", 3, the_largest_numbers_are_stored_whole) {
     open_store();
     assert_adds(0, UINT64_MAX, 1, "stones", INT64_MIN, INT64_MIN);
     assert_adds(0, UINT64_MAX, UINT64_MAX, "stones", 1, INT64_MIN + 1);
@@ -326,7 +326,7 @@ TEST("0.3", 3, the_largest_numbers_are_stored_whole) {
     close_store();
 }
 
-PROPERTY_TEST("0.3", 2, any_requests_and_power_failures_add_once, 150) {
+PROPERTY_TEST("service.3", 2, any_requests_and_power_failures_add_once, 150) {
     enum { CLIENTS = 3, NAMES = 2 };
     char *names[NAMES] = {"a", "b"};
     int64_t totals[NAMES] = {0};
@@ -400,7 +400,7 @@ static enum status call_add(uint64_t sequence, int64_t amount) {
     return status;
 }
 
-TEST("0.4", 1, a_call_is_answered_with_the_total) {
+TEST("service.4", 1, a_call_is_answered_with_the_total) {
     open_server();
     assert_status(STATUS_OK, call_add(1, 5));
     assert_status(STATUS_OK, call_add(2, -8));
@@ -408,14 +408,14 @@ TEST("0.4", 1, a_call_is_answered_with_the_total) {
     close_server();
 }
 
-TEST("0.4", 1, a_malformed_call_is_answered_with_invalid) {
+TEST("service.4", 1, a_malformed_call_is_answered_with_invalid) {
     open_server();
     assert_status(STATUS_INVALID, call_with(MALFORMED));
     assert_status(STATUS_INVALID, call_with(SLICE_EMPTY));
     close_server();
 }
 
-TEST("0.4", 4, a_call_whose_sync_fails_is_answered_with_that_error) {
+TEST("service.4", 4, a_call_whose_sync_fails_is_answered_with_that_error) {
     open_server();
     store.sync_result = STATUS_IO;
     enum status status = call_add(1, 5);

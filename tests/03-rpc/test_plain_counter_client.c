@@ -181,7 +181,7 @@ static void assert_attempts(size_t count, uint64_t sequence) {
 
 /* ---- counter_call --------------------------------------------------------------------------- */
 
-TEST("0.5", 0, an_attempt_returns_the_total) {
+TEST("service.5", 0, an_attempt_returns_the_total) {
     open_world();
     assert_status(STATUS_OK, call());
     assert_int_equal(TOTAL, world.total);
@@ -189,7 +189,7 @@ TEST("0.5", 0, an_attempt_returns_the_total) {
     close_world();
 }
 
-TEST("0.5", 0, an_attempt_returns_the_error_of_the_server) {
+TEST("service.5", 0, an_attempt_returns_the_error_of_the_server) {
     open_world();
     world.script[0].answer = STATUS_BUSY;
     assert_status(STATUS_BUSY, call());
@@ -197,7 +197,7 @@ TEST("0.5", 0, an_attempt_returns_the_error_of_the_server) {
     close_world();
 }
 
-TEST("0.5", 0, a_malformed_reply_is_invalid) {
+TEST("service.5", 0, a_malformed_reply_is_invalid) {
     open_world();
     world.script[0].answer = MALFORMED_ANSWER;
     assert_status(STATUS_INVALID, call());
@@ -206,7 +206,7 @@ TEST("0.5", 0, a_malformed_reply_is_invalid) {
     close_world();
 }
 
-TEST("0.5", 0, an_unanswered_attempt_ends_at_its_deadline) {
+TEST("service.5", 0, an_unanswered_attempt_ends_at_its_deadline) {
     open_world();
     assert_status(STATUS_OK, call());
     uint64_t left_ns = world.script[0].deadline_ns - world.script[0].arrived_ns;
@@ -225,7 +225,7 @@ static size_t allocated_bytes(void) {
     return count != NULL ? count() : 0;
 }
 
-TEST("0.5", 0, attempts_do_not_leak_memory) {
+TEST("service.5", 0, attempts_do_not_leak_memory) {
     enum { WARM_UP = 10, ROUNDS = 50, SMALLEST_LEAK_BYTES = 8 };
     static const enum status answers[] = {STATUS_OK, STATUS_BUSY, MALFORMED_ANSWER};
     size_t before = 0;
@@ -246,7 +246,7 @@ TEST("0.5", 0, attempts_do_not_leak_memory) {
 
 /* ---- counter_increment ---------------------------------------------------------------------- */
 
-TEST("0.6", 5, three_attempts_have_one_sequence_number) {
+TEST("service.6", 5, three_attempts_have_one_sequence_number) {
     open_world();
     world.script[0].answer = STATUS_DEADLINE;
     world.script[1].answer = STATUS_UNKNOWN_OUTCOME;
@@ -256,7 +256,7 @@ TEST("0.6", 5, three_attempts_have_one_sequence_number) {
     close_world();
 }
 
-TEST("0.6", 5, a_request_that_is_given_up_uses_up_its_number) {
+TEST("service.6", 5, a_request_that_is_given_up_uses_up_its_number) {
     open_world();
     for (size_t i = 0; i < COUNTER_ATTEMPTS; i++)
         world.script[i].answer = STATUS_DEADLINE;
@@ -285,7 +285,7 @@ static uint64_t ceiling_ns(size_t doublings) {
 static double seconds(uint64_t duration_ns) { return (double)duration_ns / (double)NS_PER_S; }
 
 /* The first pause may already count as one doubling. */
-TEST("0.6", 0, the_pause_between_attempts_grows) {
+TEST("service.6", 0, the_pause_between_attempts_grows) {
     open_world();
     for (uint64_t seed = 1; seed <= 8; seed++) {
         prng_seed(&world.client.prng, seed);
@@ -304,7 +304,7 @@ TEST("0.6", 0, the_pause_between_attempts_grows) {
     close_world();
 }
 
-TEST("0.6", 0, clients_that_fail_together_do_not_return_together) {
+TEST("service.6", 0, clients_that_fail_together_do_not_return_together) {
     enum { CLIENTS = 8 };
     uint64_t first_ns[COUNTER_ATTEMPTS];
     bool differs[COUNTER_ATTEMPTS] = {0};
@@ -324,7 +324,7 @@ TEST("0.6", 0, clients_that_fail_together_do_not_return_together) {
     close_world();
 }
 
-TEST("0.6", 0, no_pause_follows_the_last_attempt) {
+TEST("service.6", 0, no_pause_follows_the_last_attempt) {
     open_world();
     fail_every_attempt();
     assert_holds(0, world.pause_ns[COUNTER_ATTEMPTS] == 0,
@@ -332,7 +332,7 @@ TEST("0.6", 0, no_pause_follows_the_last_attempt) {
     close_world();
 }
 
-PROPERTY_TEST("0.6", 5, any_failures_are_retried_only_if_that_may_help, 25) {
+PROPERTY_TEST("service.6", 5, any_failures_are_retried_only_if_that_may_help, 25) {
     static const enum status curable[] = {STATUS_DEADLINE, STATUS_UNKNOWN_OUTCOME, STATUS_BUSY,
                                           STATUS_UNAVAILABLE, STATUS_CLOSED};
     static const enum status final[] = {STATUS_OK, STATUS_INVALID, STATUS_IO};

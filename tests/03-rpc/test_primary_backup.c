@@ -112,7 +112,7 @@ static void receive(struct primary_backup *pb, struct pb_message message, const 
     expect(&effects, event, expected);
 }
 
-TEST("4.1", 2, primary_without_a_backup_applies_a_write_and_answers_it) {
+TEST("primary-backup.1", 2, primary_without_a_backup_applies_a_write_and_answers_it) {
     struct primary_backup *pb = node_new(PB_PRIMARY);
     write_at(pb, 1, "x=1", "A client writes x=1", "apply x=1, answer 1: OK");
     write_at(pb, 2, "x=2", "A client writes x=2", "apply x=2, answer 2: OK");
@@ -121,7 +121,7 @@ TEST("4.1", 2, primary_without_a_backup_applies_a_write_and_answers_it) {
     pb_free(pb);
 }
 
-TEST("4.1", 0, backup_names_no_write_its_own) {
+TEST("primary-backup.1", 0, backup_names_no_write_its_own) {
     struct primary_backup *pb = node_new(PB_BACKUP);
     write_at(pb, 1, "x=1", "A client writes to a backup", "answer 1: NOT_LEADER");
     if (pb_position(pb) != 0) fail_msg("a backup assigned a position to a client's write");
@@ -148,7 +148,7 @@ static void refuse(struct primary_backup *pb, struct pb_message update, const ch
     pb_effects_deinit(&effects);
 }
 
-TEST("4.2", 1, backup_applies_the_next_write_and_no_other) {
+TEST("primary-backup.2", 1, backup_applies_the_next_write_and_no_other) {
     struct primary_backup *pb = backup_with_a_copy();
     struct pb_message update = {PB_UPDATE, OTHER_HISTORY, 2, SLICE_LITERAL("x=2")};
     receive(pb, update, "The backup is at 1, update 2 arrives", "apply x=2, send ACK 2");
@@ -161,7 +161,7 @@ TEST("4.2", 1, backup_applies_the_next_write_and_no_other) {
     pb_free(pb);
 }
 
-TEST("4.3", 4, backup_takes_over_when_it_has_a_copy_and_hears_nothing) {
+TEST("primary-backup.3", 4, backup_takes_over_when_it_has_a_copy_and_hears_nothing) {
     struct primary_backup *pb = backup_with_a_copy();
     struct pb_effects effects = {0};
     pb_tick(pb, (uint64_t)SILENCE_MS * MS - 1, &effects);
@@ -172,7 +172,7 @@ TEST("4.3", 4, backup_takes_over_when_it_has_a_copy_and_hears_nothing) {
     pb_free(pb);
 }
 
-TEST("4.4", 0, backup_that_cannot_follow_gets_a_copy) {
+TEST("primary-backup.4", 0, backup_that_cannot_follow_gets_a_copy) {
     struct pb_message acks[] = {{PB_ACK, 0, 0, SLICE_EMPTY},
                                 {PB_ACK, OTHER_HISTORY, 0, SLICE_EMPTY},
                                 {PB_ACK, HISTORY, 1, SLICE_EMPTY}};
@@ -186,7 +186,7 @@ TEST("4.4", 0, backup_that_cannot_follow_gets_a_copy) {
     }
 }
 
-TEST("4.4", 0, backup_that_lacks_what_nobody_remembers_gets_a_copy) {
+TEST("primary-backup.4", 0, backup_that_lacks_what_nobody_remembers_gets_a_copy) {
     struct primary_backup *pb = node_new(PB_PRIMARY);
     write_at(pb, 1, "x=1", "A client writes x=1", "apply x=1, answer 1: OK");
     receive(pb, (struct pb_message){PB_ACK, HISTORY, 0, SLICE_EMPTY},
@@ -196,7 +196,7 @@ TEST("4.4", 0, backup_that_lacks_what_nobody_remembers_gets_a_copy) {
 }
 
 /* The old primary may have numbered writes that its backup never got. */
-TEST("4.4", 1, old_primary_that_comes_back_as_a_backup_gets_a_copy) {
+TEST("primary-backup.4", 1, old_primary_that_comes_back_as_a_backup_gets_a_copy) {
     struct primary_backup *pb = backup_with_a_copy();
     struct pb_effects effects = {0};
     pb_tick(pb, (uint64_t)SILENCE_MS * MS, &effects);
@@ -207,7 +207,7 @@ TEST("4.4", 1, old_primary_that_comes_back_as_a_backup_gets_a_copy) {
     pb_free(pb);
 }
 
-TEST("4.5", 2, primary_does_as_in_the_example_of_the_lesson) {
+TEST("primary-backup.5", 2, primary_does_as_in_the_example_of_the_lesson) {
     struct primary_backup *pb = node_new(PB_PRIMARY);
     write_at(pb, 1, "x=1", "There is no backup, a client writes", "apply x=1, answer 1: OK");
     receive(pb, (struct pb_message){PB_ACK, 0, 0, SLICE_EMPTY}, "A backup with nothing reports",
@@ -225,7 +225,7 @@ TEST("4.5", 2, primary_does_as_in_the_example_of_the_lesson) {
     pb_free(pb);
 }
 
-TEST("4.6", 2, primary_goes_on_alone_when_its_backup_is_silent) {
+TEST("primary-backup.6", 2, primary_goes_on_alone_when_its_backup_is_silent) {
     struct primary_backup *pb = node_new(PB_PRIMARY);
     receive(pb, (struct pb_message){PB_ACK, HISTORY, 0, SLICE_EMPTY}, "A backup reports",
             "a backup follows");
@@ -240,7 +240,7 @@ TEST("4.6", 2, primary_goes_on_alone_when_its_backup_is_silent) {
 
 /* ---- what holds ----------------------------------------------------------------------------- */
 
-TEST("4", 1, backup_applies_the_writes_of_its_primary_in_their_order) {
+TEST("primary-backup", 1, backup_applies_the_writes_of_its_primary_in_their_order) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     world_write(w, A, "x=2");
@@ -252,7 +252,7 @@ TEST("4", 1, backup_applies_the_writes_of_its_primary_in_their_order) {
     world_free(w);
 }
 
-TEST("4", 1, write_that_arrives_twice_is_applied_once) {
+TEST("primary-backup", 1, write_that_arrives_twice_is_applied_once) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     struct pb_message again = w->nodes[B].inbox[w->nodes[B].inbox_len - 1].message;
@@ -265,7 +265,7 @@ TEST("4", 1, write_that_arrives_twice_is_applied_once) {
     world_free(w);
 }
 
-TEST("4", 1, write_behind_a_gap_waits_until_the_lost_one_is_sent_again) {
+TEST("primary-backup", 1, write_behind_a_gap_waits_until_the_lost_one_is_sent_again) {
     struct pair_world *w = world_new(false);
     w->cut[B] = true;
     world_write(w, A, "x=1");
@@ -279,7 +279,7 @@ TEST("4", 1, write_behind_a_gap_waits_until_the_lost_one_is_sent_again) {
     world_free(w);
 }
 
-TEST("4", 1, write_of_another_history_is_not_applied) {
+TEST("primary-backup", 1, write_of_another_history_is_not_applied) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     world_run_ms(w, 10);
@@ -289,13 +289,13 @@ TEST("4", 1, write_of_another_history_is_not_applied) {
     world_free(w);
 }
 
-TEST("4", 2, without_waiting_a_write_is_answered_at_once) {
+TEST("primary-backup", 2, without_waiting_a_write_is_answered_at_once) {
     struct pair_world *w = world_new(false);
     assert_true(world_acknowledged(w, world_write(w, A, "x=1")));
     world_free(w);
 }
 
-TEST("4", 2, with_waiting_a_write_is_answered_when_the_backup_has_it) {
+TEST("primary-backup", 2, with_waiting_a_write_is_answered_when_the_backup_has_it) {
     struct pair_world *w = world_new(true);
     w->delay_ns = (uint64_t)10 * MS;
     uint64_t request = world_write(w, A, "x=1");
@@ -307,7 +307,7 @@ TEST("4", 2, with_waiting_a_write_is_answered_when_the_backup_has_it) {
     world_free(w);
 }
 
-TEST("4", 2, with_waiting_a_write_behind_a_gap_is_answered_when_the_gap_is_closed) {
+TEST("primary-backup", 2, with_waiting_a_write_behind_a_gap_is_answered_when_the_gap_is_closed) {
     struct pair_world *w = world_new(true);
     w->cut[B] = true;
     uint64_t lost = world_write(w, A, "x=1");
@@ -323,7 +323,7 @@ TEST("4", 2, with_waiting_a_write_behind_a_gap_is_answered_when_the_gap_is_close
     world_free(w);
 }
 
-TEST("4", 2, primary_gives_a_silent_backup_up_and_answers_who_waits) {
+TEST("primary-backup", 2, primary_gives_a_silent_backup_up_and_answers_who_waits) {
     struct pair_world *w = world_new(true);
     world_kill(w, B);
     uint64_t request = world_write(w, A, "x=1");
@@ -336,7 +336,7 @@ TEST("4", 2, primary_gives_a_silent_backup_up_and_answers_who_waits) {
     world_free(w);
 }
 
-TEST("4", 3, more_unacknowledged_writes_than_the_bound_are_busy) {
+TEST("primary-backup", 3, more_unacknowledged_writes_than_the_bound_are_busy) {
     struct pair_world *w = world_new(true);
     w->cut[B] = true;
     uint64_t request = 0;
@@ -350,7 +350,7 @@ TEST("4", 3, more_unacknowledged_writes_than_the_bound_are_busy) {
 }
 
 /* More writes than the list holds: none of them may be kept for a copy that never comes. */
-TEST("4", 3, primary_whose_copy_cannot_be_sent_goes_on_alone_and_is_never_busy) {
+TEST("primary-backup", 3, primary_whose_copy_cannot_be_sent_goes_on_alone_and_is_never_busy) {
     struct pair_world *w = world_new(true);
     world_kill(w, B);
     world_run_ms(w, (uint64_t)2 * SILENCE_MS);
@@ -374,7 +374,7 @@ TEST("4", 3, primary_whose_copy_cannot_be_sent_goes_on_alone_and_is_never_busy) 
     world_free(w);
 }
 
-TEST("4", 2, write_that_the_store_refuses_was_never_numbered) {
+TEST("primary-backup", 2, write_that_the_store_refuses_was_never_numbered) {
     struct pair_world *w = world_new(true);
     uint64_t before = pb_position(w->nodes[A].pb);
     struct pb_effects effects = {0};
@@ -391,7 +391,7 @@ TEST("4", 2, write_that_the_store_refuses_was_never_numbered) {
     world_free(w);
 }
 
-TEST("4", 0, backup_refuses_writes) {
+TEST("primary-backup", 0, backup_refuses_writes) {
     struct pair_world *w = world_new(false);
     uint64_t request = world_write(w, B, "x=1");
     assert_status(STATUS_NOT_LEADER, w->answers[request]);
@@ -399,7 +399,8 @@ TEST("4", 0, backup_refuses_writes) {
     world_free(w);
 }
 
-TEST("4", 0, backup_takes_over_when_the_primary_dies_and_has_everything_it_acknowledged) {
+TEST("primary-backup", 0,
+     backup_takes_over_when_the_primary_dies_and_has_everything_it_acknowledged) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     world_run_ms(w, 10);
@@ -413,7 +414,7 @@ TEST("4", 0, backup_takes_over_when_the_primary_dies_and_has_everything_it_ackno
     world_free(w);
 }
 
-TEST("4", 4, backup_without_a_copy_never_takes_over) {
+TEST("primary-backup", 4, backup_without_a_copy_never_takes_over) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     world_kill(w, B);
@@ -425,7 +426,7 @@ TEST("4", 4, backup_without_a_copy_never_takes_over) {
     world_free(w);
 }
 
-TEST("4", 1, backup_that_comes_back_gets_a_copy_and_follows_though_writes_go_on) {
+TEST("primary-backup", 1, backup_that_comes_back_gets_a_copy_and_follows_though_writes_go_on) {
     struct pair_world *w = world_new(false);
     world_kill(w, B);
     world_write(w, A, "x=1");
@@ -444,7 +445,7 @@ TEST("4", 1, backup_that_comes_back_gets_a_copy_and_follows_though_writes_go_on)
     world_free(w);
 }
 
-TEST("4", 2, clients_of_a_node_that_stops_learn_that_nobody_knows) {
+TEST("primary-backup", 2, clients_of_a_node_that_stops_learn_that_nobody_knows) {
     struct pair_world *w = world_new(true);
     uint64_t request = world_write(w, A, "x=1");
     struct pb_effects effects = {0};
@@ -459,7 +460,8 @@ TEST("4", 2, clients_of_a_node_that_stops_learn_that_nobody_knows) {
 /* ---- what does not hold --------------------------------------------------------------------- */
 
 /* The write was answered and on its way when the primary died. */
-TEST("4", 0, anomaly_write_acknowledged_without_waiting_is_lost_when_the_primary_dies) {
+TEST("primary-backup", 0,
+     anomaly_write_acknowledged_without_waiting_is_lost_when_the_primary_dies) {
     struct pair_world *w = world_new(false);
     world_write(w, A, "x=1");
     world_run_ms(w, 10);
@@ -476,7 +478,8 @@ TEST("4", 0, anomaly_write_acknowledged_without_waiting_is_lost_when_the_primary
 }
 
 /* Waiting for the backup does not help: a primary that cannot reach it has to stop or go on. */
-TEST("4", 0, anomaly_write_acknowledged_after_giving_up_the_backup_is_lost_when_the_primary_dies) {
+TEST("primary-backup", 0,
+     anomaly_write_acknowledged_after_giving_up_the_backup_is_lost_when_the_primary_dies) {
     struct pair_world *w = world_new(true);
     world_partition(w);
     uint64_t lost = world_write(w, A, "x=1");
@@ -498,7 +501,8 @@ static void split_the_brain(struct pair_world *w) {
     world_run_ms(w, (uint64_t)2 * SILENCE_MS);
 }
 
-TEST("4", 0, anomaly_both_nodes_are_primary_during_a_partition_and_both_accept_writes) {
+TEST("primary-backup", 0,
+     anomaly_both_nodes_are_primary_during_a_partition_and_both_accept_writes) {
     struct pair_world *w = world_new(true);
     split_the_brain(w);
     uint64_t at_a = world_write(w, A, "x=from a");
@@ -511,7 +515,7 @@ TEST("4", 0, anomaly_both_nodes_are_primary_during_a_partition_and_both_accept_w
     world_free(w);
 }
 
-TEST("4", 0, anomaly_histories_stay_apart_when_the_partition_heals) {
+TEST("primary-backup", 0, anomaly_histories_stay_apart_when_the_partition_heals) {
     struct pair_world *w = world_new(true);
     split_the_brain(w);
     world_write(w, A, "x=from a");
@@ -526,7 +530,7 @@ TEST("4", 0, anomaly_histories_stay_apart_when_the_partition_heals) {
     world_free(w);
 }
 
-TEST("4", 0, anomaly_mending_the_split_by_hand_loses_what_one_side_acknowledged) {
+TEST("primary-backup", 0, anomaly_mending_the_split_by_hand_loses_what_one_side_acknowledged) {
     struct pair_world *w = world_new(true);
     split_the_brain(w);
     uint64_t at_a = world_write(w, A, "x=from a");
@@ -542,7 +546,8 @@ TEST("4", 0, anomaly_mending_the_split_by_hand_loses_what_one_side_acknowledged)
     world_free(w);
 }
 
-TEST("4", 0, anomaly_old_primary_gives_a_stale_read_after_the_new_one_acknowledged_a_write) {
+TEST("primary-backup", 0,
+     anomaly_old_primary_gives_a_stale_read_after_the_new_one_acknowledged_a_write) {
     struct pair_world *w = world_new(true);
     split_the_brain(w);
     assert_true(world_acknowledged(w, world_write(w, B, "x=2")));
@@ -553,7 +558,7 @@ TEST("4", 0, anomaly_old_primary_gives_a_stale_read_after_the_new_one_acknowledg
 }
 
 /* No message is lost and nobody dies: a pause longer than the timeout is enough. */
-TEST("4", 0, anomaly_slow_network_alone_makes_two_primaries) {
+TEST("primary-backup", 0, anomaly_slow_network_alone_makes_two_primaries) {
     struct pair_world *w = world_new(false);
     w->delay_ns = (uint64_t)2 * SILENCE_MS * MS;
     world_run_ms(w, (uint64_t)3 * SILENCE_MS);

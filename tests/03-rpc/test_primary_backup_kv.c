@@ -132,7 +132,7 @@ static void assert_held(const struct side *side, const char *key, const char *ex
     buf_deinit(&value);
 }
 
-TEST("4", 1, what_the_primary_acknowledged_after_waiting_is_in_both_stores) {
+TEST("primary-backup", 1, what_the_primary_acknowledged_after_waiting_is_in_both_stores) {
     struct pair_fixture p;
     pair_init(&p, true);
     assert_status(STATUS_OK, put(&p, &p.a, "x", "1"));
@@ -144,7 +144,7 @@ TEST("4", 1, what_the_primary_acknowledged_after_waiting_is_in_both_stores) {
 }
 
 /* Most of what the backup is sent it has to be sent again. */
-TEST("4", 2, backup_whose_engine_is_behind_gets_its_writes_again) {
+TEST("primary-backup", 2, backup_whose_engine_is_behind_gets_its_writes_again) {
     struct pair_fixture p;
     pair_init(&p, true);
     side_stop(&p.b);
@@ -159,7 +159,7 @@ TEST("4", 2, backup_whose_engine_is_behind_gets_its_writes_again) {
     pair_deinit(&p);
 }
 
-TEST("4", 0, primary_whose_engine_is_behind_says_busy_and_goes_on) {
+TEST("primary-backup", 0, primary_whose_engine_is_behind_says_busy_and_goes_on) {
     struct pair_fixture p;
     pair_init(&p, true);
     side_stop(&p.b);
@@ -171,7 +171,7 @@ TEST("4", 0, primary_whose_engine_is_behind_says_busy_and_goes_on) {
     pair_deinit(&p);
 }
 
-TEST("4", 0, backup_names_the_primary_to_those_who_ask_it) {
+TEST("primary-backup", 0, backup_names_the_primary_to_those_who_ask_it) {
     struct pair_fixture p;
     pair_init(&p, true);
     assert_status(STATUS_NOT_LEADER, put(&p, &p.b, "x", "1"));
@@ -181,7 +181,7 @@ TEST("4", 0, backup_names_the_primary_to_those_who_ask_it) {
     pair_deinit(&p);
 }
 
-TEST("4", 0, backup_takes_over_from_a_primary_that_stopped_and_goes_on) {
+TEST("primary-backup", 0, backup_takes_over_from_a_primary_that_stopped_and_goes_on) {
     struct pair_fixture p;
     pair_init(&p, true);
     assert_status(STATUS_OK, put(&p, &p.a, "x", "1"));
@@ -193,7 +193,8 @@ TEST("4", 0, backup_takes_over_from_a_primary_that_stopped_and_goes_on) {
     pair_deinit(&p);
 }
 
-TEST("4", 0, anomaly_primary_that_comes_back_is_a_second_one_and_mending_it_loses_a_write) {
+TEST("primary-backup", 0,
+     anomaly_primary_that_comes_back_is_a_second_one_and_mending_it_loses_a_write) {
     struct pair_fixture p;
     pair_init(&p, false);
     assert_status(STATUS_OK, put(&p, &p.a, "x", "1"));

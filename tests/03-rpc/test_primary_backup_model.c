@@ -122,7 +122,7 @@ static void peer_falls_silent(struct node_model *model) {
     expect_sent(model, PB_HEARTBEAT, true);
 }
 
-PROPERTY_TEST("4.6", 0, effects_of_random_events_agree_with_a_model, 1000) {
+PROPERTY_TEST("primary-backup.6", 0, effects_of_random_events_agree_with_a_model, 1000) {
     struct node_model model = {.primary = !draw_bool(), .history = OURS};
     model.wait_for_backup = draw_bool();
     note("pb_new({%s, .history = %d, .wait_for_backup = %d})",

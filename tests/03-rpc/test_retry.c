@@ -38,19 +38,19 @@ static void expect_safe(enum status status, bool put, bool get, const char *why)
                  get ? "" : "not ");
 }
 
-TEST("3.1", 1, call_that_nobody_has_done_is_made_again) {
+TEST("client.1", 1, call_that_nobody_has_done_is_made_again) {
     const enum status never_done[] = {STATUS_UNAVAILABLE, STATUS_BUSY, STATUS_NOT_LEADER};
     for (size_t i = 0; i < ARRAY_LEN(never_done); i++)
         expect_safe(never_done[i], true, true, "it was not executed");
 }
 
-TEST("3.1", 1, call_that_may_have_taken_effect_is_made_again_only_if_it_is_idempotent) {
+TEST("client.1", 1, call_that_may_have_taken_effect_is_made_again_only_if_it_is_idempotent) {
     const enum status perhaps_done[] = {STATUS_UNKNOWN_OUTCOME, STATUS_DEADLINE, STATUS_CLOSED};
     for (size_t i = 0; i < ARRAY_LEN(perhaps_done); i++)
         expect_safe(perhaps_done[i], false, true, "it may have been executed");
 }
 
-TEST("3.1", 1, answer_that_would_be_the_same_again_is_told) {
+TEST("client.1", 1, answer_that_would_be_the_same_again_is_told) {
     const enum status final[] = {STATUS_OK,          STATUS_NOT_FOUND, STATUS_INVALID,
                                  STATUS_UNSUPPORTED, STATUS_TOO_LARGE, STATUS_CANCELLED,
                                  STATUS_CONFLICT,    STATUS_CORRUPT};
@@ -66,7 +66,7 @@ static void expect_ceiling(uint64_t expected, uint64_t min, uint64_t max, unsign
                  (unsigned long long)expected, (unsigned long long)ceiling);
 }
 
-TEST("3.2", 2, ceiling_of_the_wait_doubles_up_to_its_maximum) {
+TEST("client.2", 2, ceiling_of_the_wait_doubles_up_to_its_maximum) {
     expect_ceiling(20, 20, 1000, 0);
     expect_ceiling(40, 20, 1000, 1);
     expect_ceiling(640, 20, 1000, 5);
@@ -77,7 +77,7 @@ TEST("3.2", 2, ceiling_of_the_wait_doubles_up_to_its_maximum) {
     expect_ceiling(UINT64_MAX, 3, UINT64_MAX, 200); /* does not wrap around */
 }
 
-TEST("3.2", 0, pause_before_dialling_again_is_at_least_half_the_ceiling) {
+TEST("client.2", 0, pause_before_dialling_again_is_at_least_half_the_ceiling) {
     struct decider d = decider();
     for (unsigned failures = 0; failures < 8; failures++) {
         uint64_t ceiling_ns = backoff_ceiling_ns(20 * MS, 100 * MS, failures);
@@ -89,7 +89,7 @@ TEST("3.2", 0, pause_before_dialling_again_is_at_least_half_the_ceiling) {
 }
 
 /* A get, with 100 ms to its deadline. The lesson's delays are one draw of many. */
-TEST("3.3", 0, example_of_the_lesson) {
+TEST("client.3", 0, example_of_the_lesson) {
     static const struct {
         uint64_t now_ms, ceiling_ms;
         enum status status;
@@ -122,7 +122,7 @@ TEST("3.3", 0, example_of_the_lesson) {
         fail_msg("a put with an unknown outcome is retried");
 }
 
-TEST("3.3", 2, waits_are_spread_from_nothing_to_the_ceiling) {
+TEST("client.3", 2, waits_are_spread_from_nothing_to_the_ceiling) {
     enum { DRAWS = 2000 };
     const uint64_t ceilings_ms[] = {20, 40, 80};
     for (unsigned attempts = 1; attempts <= ARRAY_LEN(ceilings_ms); attempts++) {
@@ -144,7 +144,7 @@ TEST("3.3", 2, waits_are_spread_from_nothing_to_the_ceiling) {
     }
 }
 
-TEST("3.3", 3, wait_that_would_outlive_the_deadline_is_not_begun) {
+TEST("client.3", 3, wait_that_would_outlive_the_deadline_is_not_begun) {
     for (uint64_t left_ms = 0; left_ms <= 20; left_ms++) {
         struct decider d = decider();
         for (int i = 0; i < 50; i++) {
@@ -160,14 +160,14 @@ TEST("3.3", 3, wait_that_would_outlive_the_deadline_is_not_begun) {
     }
 }
 
-TEST("3.3", 3, nothing_is_repeated_when_the_deadline_has_passed) {
+TEST("client.3", 3, nothing_is_repeated_when_the_deadline_has_passed) {
     struct decider d = decider();
     if (decide(&d, STATUS_DEADLINE, true, 1, 100, 100) ||
         decide(&d, STATUS_DEADLINE, true, 1, 200, 100))
         fail_msg("the deadline has passed, but the call is retried");
 }
 
-TEST("3.3", 4, attempts_of_a_call_are_bounded) {
+TEST("client.3", 4, attempts_of_a_call_are_bounded) {
     struct decider d = decider();
     if (!decide(&d, STATUS_BUSY, true, policy.max_attempts - 1, 0, UINT64_MAX))
         fail_msg("4 attempts are allowed, 3 were made, but the call is not retried");
@@ -176,7 +176,7 @@ TEST("3.3", 4, attempts_of_a_call_are_bounded) {
 }
 
 /* A service that is down must not get a multiple of its load. */
-TEST("3.3", 4, when_everything_fails_repetitions_are_a_tenth_of_the_calls) {
+TEST("client.3", 4, when_everything_fails_repetitions_are_a_tenth_of_the_calls) {
     struct decider d = decider();
     size_t repetitions = 0;
     for (int call = 0; call < 10000; call++) {
@@ -189,7 +189,7 @@ TEST("3.3", 4, when_everything_fails_repetitions_are_a_tenth_of_the_calls) {
         fail_msg("10000 calls fail, and %zu retries are made, not a tenth", repetitions);
 }
 
-TEST("3.3", 4, failure_that_is_told_costs_the_budget_nothing) {
+TEST("client.3", 4, failure_that_is_told_costs_the_budget_nothing) {
     struct decider d = decider();
     unsigned saved = d.budget.saved;
     assert_false(decide(&d, STATUS_INVALID, true, 1, 0, UINT64_MAX));
@@ -213,14 +213,14 @@ static bool model_is_safe(enum status status, bool idempotent) {
                            status == STATUS_CLOSED));
 }
 
-EXHAUSTIVE_TEST("3.1", 1, every_status_is_in_its_group) {
+EXHAUSTIVE_TEST("client.1", 1, every_status_is_in_its_group) {
     enum status status = (enum status)draw_below(STATUS_COUNT);
     bool idempotent = draw_bool();
     note("retry_is_safe(STATUS_%s, %s)", status_name(status), idempotent ? "true" : "false");
     assert_model(1, model_is_safe(status, idempotent), retry_is_safe(status, idempotent));
 }
 
-PROPERTY_TEST("3.2", 2, ceiling_agrees_with_exact_arithmetic, 3000) {
+PROPERTY_TEST("client.2", 2, ceiling_agrees_with_exact_arithmetic, 3000) {
     uint64_t min_ns = draw_u64(1, UINT64_MAX), max_ns = draw_u64(1, UINT64_MAX);
     unsigned failures = (unsigned)draw_u64(0, draw_chance(20) ? 300 : 70);
     note("backoff_ceiling_ns(%ju, %ju, %u)", (uintmax_t)min_ns, (uintmax_t)max_ns, failures);
@@ -229,7 +229,7 @@ PROPERTY_TEST("3.2", 2, ceiling_agrees_with_exact_arithmetic, 3000) {
 }
 
 /* The delay is random, so a deadline within its range allows either answer. */
-PROPERTY_TEST("3.3", 0, random_failures_are_retried_exactly_when_the_rules_allow, 5000) {
+PROPERTY_TEST("client.3", 0, random_failures_are_retried_exactly_when_the_rules_allow, 5000) {
     struct retry_policy drawn = {.max_attempts = (unsigned)draw_u64(1, 70)};
     drawn.backoff_min_ns = draw_u64(1, UINT64_C(1) << 40);
     drawn.backoff_max_ns = draw_u64(drawn.backoff_min_ns, UINT64_C(1) << 41);

@@ -7,7 +7,7 @@
 
 /* ---- a client and a server ------------------------------------------------------------------ */
 
-TEST("2", 1, call_is_answered_with_what_the_handler_replies) {
+TEST("limits", 1, call_is_answered_with_what_the_handler_replies) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -24,7 +24,7 @@ TEST("2", 1, call_is_answered_with_what_the_handler_replies) {
     fixture_deinit(&f);
 }
 
-TEST("2", 4, call_made_before_the_connection_is_up_is_sent_when_it_is) {
+TEST("limits", 4, call_made_before_the_connection_is_up_is_sent_when_it_is) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -38,7 +38,7 @@ TEST("2", 4, call_made_before_the_connection_is_up_is_sent_when_it_is) {
     fixture_deinit(&f);
 }
 
-TEST("2", 1, error_of_a_handler_reaches_the_caller_whole) {
+TEST("limits", 1, error_of_a_handler_reaches_the_caller_whole) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -52,7 +52,7 @@ TEST("2", 1, error_of_a_handler_reaches_the_caller_whole) {
     fixture_deinit(&f);
 }
 
-TEST("2", 0, payload_of_eight_megabytes_goes_there_and_back) {
+TEST("limits", 0, payload_of_eight_megabytes_goes_there_and_back) {
     struct buf big = BUF_INIT;
     for (uint32_t i = 0; i < 2 * 1024 * 1024; i++)
         buf_append(&big, &i, sizeof(i));
@@ -70,7 +70,7 @@ TEST("2", 0, payload_of_eight_megabytes_goes_there_and_back) {
     fixture_deinit(&f);
 }
 
-TEST("2", 2, call_over_the_payload_limit_is_refused_before_it_is_sent) {
+TEST("limits", 2, call_over_the_payload_limit_is_refused_before_it_is_sent) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -84,7 +84,7 @@ TEST("2", 2, call_over_the_payload_limit_is_refused_before_it_is_sent) {
     fixture_deinit(&f);
 }
 
-TEST("2", 1, call_whose_deadline_has_passed_already_is_not_sent) {
+TEST("limits", 1, call_whose_deadline_has_passed_already_is_not_sent) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -99,7 +99,7 @@ TEST("2", 1, call_whose_deadline_has_passed_already_is_not_sent) {
     fixture_deinit(&f);
 }
 
-TEST("2", 0, request_without_a_deadline_arrives_without_one) {
+TEST("limits", 0, request_without_a_deadline_arrives_without_one) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -141,7 +141,7 @@ static void on_pipelined(void *arg, enum status status, struct slice reply,
 
 static bool pipeline_done(void *arg) { return ((struct pipeline *)arg)->next == PIPELINED; }
 
-TEST("2", 3, hundred_thousand_pipelined_calls_are_answered_in_order) {
+TEST("limits", 3, hundred_thousand_pipelined_calls_are_answered_in_order) {
     TEST_LIMIT(30000);
     struct fixture f;
     fixture_init(&f);
@@ -159,7 +159,7 @@ TEST("2", 3, hundred_thousand_pipelined_calls_are_answered_in_order) {
     fixture_deinit(&f);
 }
 
-TEST("2", 2, calls_over_the_bound_of_a_connection_are_busy) {
+TEST("limits", 2, calls_over_the_bound_of_a_connection_are_busy) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.max_calls_per_connection = 2;
@@ -185,7 +185,7 @@ static bool thousand_collected(void *arg) {
     return ((struct fixture *)arg)->collected_count == 1000;
 }
 
-TEST("2", 3, messages_arrive_in_the_order_in_which_they_were_sent) {
+TEST("limits", 3, messages_arrive_in_the_order_in_which_they_were_sent) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -210,7 +210,7 @@ static bool forty_megabytes_are_back(void *peer) {
 }
 
 /* A caller that sends and never reads. */
-TEST("2", 4, peer_that_does_not_read_its_answers_is_not_read_from) {
+TEST("limits", 4, peer_that_does_not_read_its_answers_is_not_read_from) {
     struct fixture f;
     fixture_init(&f);
     struct raw_peer peer;
@@ -241,7 +241,7 @@ TEST("2", 4, peer_that_does_not_read_its_answers_is_not_read_from) {
     fixture_deinit(&f);
 }
 
-TEST("2", 4, peer_whose_unread_answers_fill_the_output_is_cut_off) {
+TEST("limits", 4, peer_whose_unread_answers_fill_the_output_is_cut_off) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.output_limit_bytes = 1024 * 1024;
@@ -284,7 +284,7 @@ static void free_the_client(void *arg, enum status status, struct slice reply,
     outcome_record(&suicide->outcome, status, reply, error);
 }
 
-TEST("2", 1, client_may_be_freed_in_a_callback_and_the_other_calls_are_cancelled) {
+TEST("limits", 1, client_may_be_freed_in_a_callback_and_the_other_calls_are_cancelled) {
     struct fixture f;
     fixture_init(&f);
     struct suicide suicide = {.client = fixture_client(&f, NULL)};
@@ -300,7 +300,7 @@ TEST("2", 1, client_may_be_freed_in_a_callback_and_the_other_calls_are_cancelled
     fixture_deinit(&f);
 }
 
-TEST("2", 1, call_outlives_its_server) {
+TEST("limits", 1, call_outlives_its_server) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -328,7 +328,7 @@ static void await_answer(void *arg) {
     awaiting->outcome.count++;
 }
 
-TEST("2", 0, coroutine_awaits_the_answer_of_a_call) {
+TEST("limits", 0, coroutine_awaits_the_answer_of_a_call) {
     struct fixture f;
     fixture_init(&f);
     struct co_pool *pool = co_pool_new(f.env, 4);

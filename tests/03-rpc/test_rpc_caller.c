@@ -94,7 +94,7 @@ static void call_and_wait(struct rig *rig, uint32_t method, enum rpc_repeat repe
 }
 
 /* One attempt, and it works. */
-TEST("3.7", 1, call_is_answered) {
+TEST("client.7", 1, call_is_answered) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -105,7 +105,7 @@ TEST("3.7", 1, call_is_answered) {
     rig_deinit(&rig);
 }
 
-TEST("3", 1, call_that_is_refused_for_a_while_is_answered_in_the_end) {
+TEST("client", 1, call_that_is_refused_for_a_while_is_answered_in_the_end) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -120,7 +120,7 @@ TEST("3", 1, call_that_is_refused_for_a_while_is_answered_in_the_end) {
     rig_deinit(&rig);
 }
 
-TEST("3", 1, failure_after_the_last_attempt_is_the_one_that_is_told) {
+TEST("client", 1, failure_after_the_last_attempt_is_the_one_that_is_told) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -133,7 +133,7 @@ TEST("3", 1, failure_after_the_last_attempt_is_the_one_that_is_told) {
     rig_deinit(&rig);
 }
 
-TEST("3", 3, call_with_an_unknown_outcome_is_made_again_only_if_it_is_idempotent) {
+TEST("client", 3, call_with_an_unknown_outcome_is_made_again_only_if_it_is_idempotent) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -149,7 +149,7 @@ TEST("3", 3, call_with_an_unknown_outcome_is_made_again_only_if_it_is_idempotent
     rig_deinit(&rig);
 }
 
-TEST("3", 2, attempts_share_the_deadline_of_their_call) {
+TEST("client", 2, attempts_share_the_deadline_of_their_call) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -174,7 +174,7 @@ TEST("3", 2, attempts_share_the_deadline_of_their_call) {
     rig_deinit(&rig);
 }
 
-TEST("3", 2, call_ends_at_its_deadline_while_it_waits_for_an_answer) {
+TEST("client", 2, call_ends_at_its_deadline_while_it_waits_for_an_answer) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -200,7 +200,7 @@ static void answer_held(struct rig *rig) {
 }
 
 /* The first attempt hangs in a node that answers nothing; its time is not the call's. */
-TEST("3", 2, attempt_that_hangs_is_given_up_before_the_deadline_and_made_elsewhere) {
+TEST("client", 2, attempt_that_hangs_is_given_up_before_the_deadline_and_made_elsewhere) {
     struct retry_policy policy = quick();
     policy.attempt_timeout_ns = 50 * NS_PER_MS;
     struct rig rig;
@@ -239,7 +239,7 @@ static unsigned dead_port(struct fixture *f) {
     return port;
 }
 
-TEST("3", 0, call_moves_on_to_the_next_address_when_one_cannot_be_reached) {
+TEST("client", 0, call_moves_on_to_the_next_address_when_one_cannot_be_reached) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, dead_port(&rig.s->f));
@@ -251,7 +251,7 @@ TEST("3", 0, call_moves_on_to_the_next_address_when_one_cannot_be_reached) {
     rig_deinit(&rig);
 }
 
-TEST("3", 0, node_that_names_the_leader_is_believed) {
+TEST("client", 0, node_that_names_the_leader_is_believed) {
     struct rig rig;
     rig_init(&rig, NULL);
     struct port *leader; /* the same service, at an address that the caller was not given */
@@ -276,7 +276,7 @@ TEST("3", 0, node_that_names_the_leader_is_believed) {
     rig_deinit(&rig);
 }
 
-TEST("3", 0, malformed_address_is_refused_and_their_number_is_bounded) {
+TEST("client", 0, malformed_address_is_refused_and_their_number_is_bounded) {
     struct rig rig;
     rig_init(&rig, NULL);
     struct error error;
@@ -301,7 +301,7 @@ static bool two_are_open(void *arg) {
     return rpc_server_connections(((struct fixture *)arg)->server) == 2;
 }
 
-TEST("3", 0, second_connection_is_opened_when_the_first_is_in_use_and_no_third) {
+TEST("client", 0, second_connection_is_opened_when_the_first_is_in_use_and_no_third) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -322,7 +322,7 @@ TEST("3", 0, second_connection_is_opened_when_the_first_is_in_use_and_no_third) 
     rig_deinit(&rig);
 }
 
-TEST("3", 0, call_takes_the_connection_with_the_fewest_calls_under_way) {
+TEST("client", 0, call_takes_the_connection_with_the_fewest_calls_under_way) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -360,7 +360,7 @@ static enum status refuse_all(void *arg, const struct rpc_identity *peer, struct
 
 static bool has_refused(void *count) { return *(unsigned *)count > 0; }
 
-TEST("3", 0, broken_connection_is_not_handed_out_while_another_is_up) {
+TEST("client", 0, broken_connection_is_not_handed_out_while_another_is_up) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -395,7 +395,7 @@ static struct retry_policy patient(void) {
 
 static bool one_failed(void *arg) { return rpc_caller_repetitions(arg) > 0; }
 
-TEST("3", 4, token_ends_a_call_that_waits_for_its_next_attempt) {
+TEST("client", 4, token_ends_a_call_that_waits_for_its_next_attempt) {
     struct retry_policy policy = patient();
     struct rig rig;
     rig_init(&rig, &policy);
@@ -418,7 +418,7 @@ TEST("3", 4, token_ends_a_call_that_waits_for_its_next_attempt) {
     rig_deinit(&rig);
 }
 
-TEST("3", 4, token_ends_a_call_that_waits_for_its_answer_and_the_node_is_told) {
+TEST("client", 4, token_ends_a_call_that_waits_for_its_answer_and_the_node_is_told) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -442,7 +442,7 @@ TEST("3", 4, token_ends_a_call_that_waits_for_its_answer_and_the_node_is_told) {
     rig_deinit(&rig);
 }
 
-TEST("3.8", 4, cancelled_call_leaves_nothing_behind) {
+TEST("client.8", 4, cancelled_call_leaves_nothing_behind) {
     struct retry_policy policy = patient();
     struct rig rig;
     rig_init(&rig, &policy);
@@ -475,7 +475,7 @@ TEST("3.8", 4, cancelled_call_leaves_nothing_behind) {
     rig_deinit(&rig);
 }
 
-TEST("3", 1, freeing_the_caller_ends_its_calls_with_cancelled) {
+TEST("client", 1, freeing_the_caller_ends_its_calls_with_cancelled) {
     struct rig rig;
     rig_init(&rig, NULL);
     add_port(rig.pool, rig.s->f.port_number);
@@ -503,7 +503,7 @@ static bool first_was_cancelled(void *f) {
     return rpc_call_request(((struct fixture *)f)->held[0])->cancel->cancelled;
 }
 
-PROPERTY_TEST("3", 2, attempt_carries_the_earlier_of_the_deadline_and_its_own_timeout, 40) {
+PROPERTY_TEST("client", 2, attempt_carries_the_earlier_of_the_deadline_and_its_own_timeout, 40) {
     struct retry_policy policy = quick();
     uint64_t left_ns = draw_duration_ns();
     policy.attempt_timeout_ns = draw_duration_ns();

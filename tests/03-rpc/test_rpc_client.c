@@ -13,7 +13,7 @@ static struct error cancelled_error(void) {
     return error;
 }
 
-TEST("3.4", 0, time_that_is_left_travels_with_the_call) {
+TEST("client.4", 0, time_that_is_left_travels_with_the_call) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -41,7 +41,7 @@ TEST("3.4", 0, time_that_is_left_travels_with_the_call) {
     fixture_deinit(&f);
 }
 
-TEST("3", 1, call_past_its_deadline_ends_with_deadline_and_the_handler_is_cancelled) {
+TEST("client", 1, call_past_its_deadline_ends_with_deadline_and_the_handler_is_cancelled) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -69,7 +69,7 @@ TEST("3", 1, call_past_its_deadline_ends_with_deadline_and_the_handler_is_cancel
     fixture_deinit(&f);
 }
 
-TEST("3.5", 1, cancelled_call_has_no_callback_and_its_handler_is_told) {
+TEST("client.5", 1, cancelled_call_has_no_callback_and_its_handler_is_told) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -93,7 +93,7 @@ TEST("3.5", 1, cancelled_call_has_no_callback_and_its_handler_is_told) {
 
 static bool two_are_held(void *arg) { return ((struct fixture *)arg)->held_count == 2; }
 
-TEST("3", 1, answer_that_crosses_its_cancel_is_nobodys) {
+TEST("client", 1, answer_that_crosses_its_cancel_is_nobodys) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -120,7 +120,7 @@ TEST("3", 1, answer_that_crosses_its_cancel_is_nobodys) {
     fixture_deinit(&f);
 }
 
-TEST("3", 1, token_of_the_request_cancels_the_call) {
+TEST("client", 1, token_of_the_request_cancels_the_call) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -156,7 +156,7 @@ static void await_answer(void *arg) {
     awaiting->outcome.count++;
 }
 
-TEST("3", 1, cancelled_coroutine_gives_up_its_call) {
+TEST("client", 1, cancelled_coroutine_gives_up_its_call) {
     struct fixture f;
     fixture_init(&f);
     struct co_pool *pool = co_pool_new(f.env, 4);

@@ -8,7 +8,7 @@
 
 /* ---- lost connections ----------------------------------------------------------------------- */
 
-TEST("3", 2, call_that_was_sent_when_the_connection_broke_has_an_unknown_outcome) {
+TEST("client", 2, call_that_was_sent_when_the_connection_broke_has_an_unknown_outcome) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client *client = fixture_client(&f, NULL);
@@ -25,7 +25,7 @@ TEST("3", 2, call_that_was_sent_when_the_connection_broke_has_an_unknown_outcome
     fixture_deinit(&f);
 }
 
-TEST("3", 2, call_to_a_peer_that_cannot_be_reached_is_unavailable) {
+TEST("client", 2, call_to_a_peer_that_cannot_be_reached_is_unavailable) {
     struct fixture f;
     fixture_init(&f);
     fixture_stop_server(&f);
@@ -46,7 +46,7 @@ TEST("3", 2, call_to_a_peer_that_cannot_be_reached_is_unavailable) {
     fixture_deinit(&f);
 }
 
-TEST("3", 0, client_connects_again_after_a_loss) {
+TEST("client", 0, client_connects_again_after_a_loss) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_client_options options = rpc_client_options_default();
@@ -89,7 +89,7 @@ static bool all_refused(void *arg) {
     return refusals->count == ARRAY_LEN(refusals->at_ns);
 }
 
-TEST("3", 0, waits_between_attempts_to_connect_grow) {
+TEST("client", 0, waits_between_attempts_to_connect_grow) {
     struct fixture f;
     fixture_init(&f);
     struct refusals refusals = {.env = f.env};
@@ -109,7 +109,7 @@ TEST("3", 0, waits_between_attempts_to_connect_grow) {
     fixture_deinit(&f);
 }
 
-TEST("2", 2, silence_of_a_peer_ends_the_connection) {
+TEST("limits", 2, silence_of_a_peer_ends_the_connection) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.ping_interval_ns = 10 * NS_PER_MS;
@@ -128,7 +128,7 @@ TEST("2", 2, silence_of_a_peer_ends_the_connection) {
     fixture_deinit(&f);
 }
 
-TEST("2", 3, idle_connection_is_kept_up_by_pings) {
+TEST("limits", 3, idle_connection_is_kept_up_by_pings) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.ping_interval_ns = f.client_context.ping_interval_ns = 20 * NS_PER_MS;
@@ -158,7 +158,7 @@ static void assert_refused(struct fixture *f, const struct rpc_identity *identit
     raw_peer_deinit(&peer);
 }
 
-TEST("2", 1, node_of_another_cluster_is_refused_and_told_why) {
+TEST("limits", 1, node_of_another_cluster_is_refused_and_told_why) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.self.cluster_id = 1;
@@ -167,7 +167,7 @@ TEST("2", 1, node_of_another_cluster_is_refused_and_told_why) {
     fixture_deinit(&f);
 }
 
-TEST("2", 1, other_protocol_version_is_refused) {
+TEST("limits", 1, other_protocol_version_is_refused) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_identity newer = {.protocol_version = 9};
@@ -183,7 +183,7 @@ static enum status refuse_node_7(void *arg, const struct rpc_identity *peer, str
     return STATUS_OK;
 }
 
-TEST("2", 1, check_of_the_owner_may_refuse_and_sees_the_whole_handshake) {
+TEST("limits", 1, check_of_the_owner_may_refuse_and_sees_the_whole_handshake) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_identity seen = {0};
@@ -201,7 +201,7 @@ TEST("2", 1, check_of_the_owner_may_refuse_and_sees_the_whole_handshake) {
 
 static bool has_error(void *client) { return rpc_client_last_error(client)->status != STATUS_OK; }
 
-TEST("3", 2, client_that_was_refused_says_why_and_its_calls_are_unavailable) {
+TEST("client", 2, client_that_was_refused_says_why_and_its_calls_are_unavailable) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.self.cluster_id = 1;
@@ -246,28 +246,28 @@ static hlc_timestamp clock_after_call(const struct rpc_identity *caller, hlc_tim
     return clock;
 }
 
-TEST("2", 1, frames_carry_clocks_forward) {
+TEST("limits", 1, frames_carry_clocks_forward) {
     struct rpc_identity member = {.cluster_id = 5, .node_id = 2};
     assert_int_equal(200, clock_after_call(&member, 200));
     assert_int_equal(100, clock_after_call(&member, 99));
 }
 
-TEST("2", 1, clock_of_a_client_moves_nobodys) {
+TEST("limits", 1, clock_of_a_client_moves_nobodys) {
     struct rpc_identity client = {.cluster_id = 5};
     assert_int_equal(100, clock_after_call(&client, 200));
 }
 
-TEST("2", 1, clock_of_a_node_that_has_not_joined_moves_nobodys) {
+TEST("limits", 1, clock_of_a_node_that_has_not_joined_moves_nobodys) {
     struct rpc_identity stranger = {.node_id = 2};
     assert_int_equal(100, clock_after_call(&stranger, 200));
 }
 
-TEST("2", 1, clock_of_a_node_that_came_too_early_to_be_checked_moves_nobodys) {
+TEST("limits", 1, clock_of_a_node_that_came_too_early_to_be_checked_moves_nobodys) {
     struct rpc_identity impostor = {.cluster_id = 5, .node_id = 7};
     assert_int_equal(100, clock_after_call(&impostor, 200));
 }
 
-TEST("2", 1, clock_that_nobody_can_know_is_not_believed) {
+TEST("limits", 1, clock_that_nobody_can_know_is_not_believed) {
     struct rpc_identity member = {.cluster_id = 5, .node_id = 2};
     assert_int_equal(1000, clock_after_call(&member, 1000));
     assert_int_equal(100, clock_after_call(&member, 1001));
@@ -286,7 +286,7 @@ static void introduce_node(struct fixture *f, struct raw_peer *peer, uint64_t no
     fixture_run(f, raw_peer_has_an_answer, peer);
 }
 
-TEST("2", 5, silent_strangers_keep_out_nobody_who_introduces_himself) {
+TEST("limits", 5, silent_strangers_keep_out_nobody_who_introduces_himself) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.max_connections = 2;
@@ -304,7 +304,7 @@ TEST("2", 5, silent_strangers_keep_out_nobody_who_introduces_himself) {
     fixture_deinit(&f);
 }
 
-TEST("2", 5, client_that_finds_no_place_is_told_so_and_a_node_is_let_in) {
+TEST("limits", 5, client_that_finds_no_place_is_told_so_and_a_node_is_let_in) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.max_connections = 1;
@@ -321,7 +321,7 @@ TEST("2", 5, client_that_finds_no_place_is_told_so_and_a_node_is_let_in) {
     fixture_deinit(&f);
 }
 
-TEST("2", 5, node_that_comes_back_takes_the_place_of_its_oldest_connection) {
+TEST("limits", 5, node_that_comes_back_takes_the_place_of_its_oldest_connection) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.max_connections = 2;
@@ -340,7 +340,7 @@ TEST("2", 5, node_that_comes_back_takes_the_place_of_its_oldest_connection) {
 
 /* ---- bad input ------------------------------------------------------------------------------ */
 
-TEST("2", 0, oversize_frame_closes_the_connection_with_a_clear_message) {
+TEST("limits", 0, oversize_frame_closes_the_connection_with_a_clear_message) {
     struct fixture f;
     fixture_init(&f);
     f.server_context.payload_limit_bytes = 1000;
@@ -359,7 +359,7 @@ TEST("2", 0, oversize_frame_closes_the_connection_with_a_clear_message) {
     fixture_deinit(&f);
 }
 
-TEST("2", 0, stranger_before_the_handshake_gets_no_memory) {
+TEST("limits", 0, stranger_before_the_handshake_gets_no_memory) {
     struct fixture f;
     fixture_init(&f);
     struct raw_peer peer;
@@ -378,7 +378,7 @@ TEST("2", 0, stranger_before_the_handshake_gets_no_memory) {
     fixture_deinit(&f);
 }
 
-TEST("2", 0, garbage_behind_the_preface_closes_the_connection_and_the_server_lives) {
+TEST("limits", 0, garbage_behind_the_preface_closes_the_connection_and_the_server_lives) {
     struct fixture f;
     fixture_init(&f);
     struct raw_peer peer;
@@ -399,7 +399,7 @@ TEST("2", 0, garbage_behind_the_preface_closes_the_connection_and_the_server_liv
     fixture_deinit(&f);
 }
 
-TEST("2", 1, call_before_the_handshake_is_refused) {
+TEST("limits", 1, call_before_the_handshake_is_refused) {
     struct fixture f;
     fixture_init(&f);
     struct raw_peer peer;
@@ -432,7 +432,7 @@ static void send_one_byte(void *arg) {
 
 static bool something_collected(void *arg) { return ((struct fixture *)arg)->collected_count > 0; }
 
-TEST("2", 0, connection_whose_bytes_come_one_by_one_works) {
+TEST("limits", 0, connection_whose_bytes_come_one_by_one_works) {
     struct fixture f;
     fixture_init(&f);
     struct dribble dribble = {.fixture = &f};

@@ -85,7 +85,7 @@ static void expect_payloads(const struct end *end, const char *expected) {
                  (int)end->payloads.len, (const char *)end->payloads.data);
 }
 
-TEST("2.1", 0, every_whole_frame_of_a_delivery_is_handed_out) {
+TEST("limits.1", 0, every_whole_frame_of_a_delivery_is_handed_out) {
     struct end end;
     end_init(&end);
     introduce(&end);
@@ -101,7 +101,7 @@ TEST("2.1", 0, every_whole_frame_of_a_delivery_is_handed_out) {
 }
 
 /* One and a half frames, then the other half. */
-TEST("2.1", 0, frame_is_handed_out_once_however_it_is_cut) {
+TEST("limits.1", 0, frame_is_handed_out_once_however_it_is_cut) {
     struct end end;
     end_init(&end);
     introduce(&end);
@@ -120,7 +120,7 @@ TEST("2.1", 0, frame_is_handed_out_once_however_it_is_cut) {
     end_deinit(&end);
 }
 
-TEST("2.1", 0, nothing_is_handed_out_after_the_link_was_closed) {
+TEST("limits.1", 0, nothing_is_handed_out_after_the_link_was_closed) {
     struct end end;
     end_init(&end);
     introduce(&end);
@@ -143,7 +143,7 @@ static bool has_a_pong(void *arg) {
            received->data[received->len - FRAME_HEADER_BYTES + 4] == FRAME_PONG;
 }
 
-TEST("2.2", 3, ping_is_answered) {
+TEST("limits.2", 3, ping_is_answered) {
     struct end end;
     end_init(&end);
     introduce(&end);
@@ -158,7 +158,7 @@ TEST("2.2", 3, ping_is_answered) {
 static bool all_is_sent(void *end) { return rpc_link_pending(((struct end *)end)->link) == 0; }
 
 /* Sixteen megabytes are sent to a peer that reads none of them. Then it says something. */
-TEST("2.2", 0, nothing_is_read_from_a_peer_that_does_not_read) {
+TEST("limits.2", 0, nothing_is_read_from_a_peer_that_does_not_read) {
     struct end end;
     end_init(&end);
     introduce(&end);
@@ -190,7 +190,8 @@ static bool has_closed(void *end) { return ((struct end *)end)->link == NULL; }
 
 /* The frames may arrive together with the handshake, which raises the limit. The last one is over
  * the limit, so the connection ends when all others have been dispatched. */
-PROPERTY_TEST("2.1", 0, frames_up_to_the_limit_are_dispatched_in_order_however_they_are_cut, 40) {
+PROPERTY_TEST("limits.1", 0, frames_up_to_the_limit_are_dispatched_in_order_however_they_are_cut,
+              40) {
     struct end end;
     end_init(&end);
     size_t limit = draw_bool() ? 2 * FRAME_HANDSHAKE_LIMIT : 100, count = 0;

@@ -6,7 +6,7 @@
 #include "property.h"
 #include "rpc_fixture.h"
 
-TEST("3.6", 2, pool_picks_the_connection_that_has_less_to_do) {
+TEST("client.6", 2, pool_picks_the_connection_that_has_less_to_do) {
     struct fixture f;
     fixture_init(&f);
     struct rpc_pool *pool = rpc_pool_new(&f.client_context, NULL);
@@ -39,7 +39,7 @@ TEST("3.6", 2, pool_picks_the_connection_that_has_less_to_do) {
 }
 
 /* Nothing is answered, so the calls stay in flight. */
-PROPERTY_TEST("3.6", 2, pool_picks_a_connection_with_the_fewest_calls, 15) {
+PROPERTY_TEST("client.6", 2, pool_picks_a_connection_with_the_fewest_calls, 15) {
     enum { CLIENTS = 3 };
     struct fixture f;
     fixture_init(&f);

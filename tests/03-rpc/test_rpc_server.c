@@ -88,7 +88,7 @@ static void hang_up(struct caller *caller, struct rpc_call *call) {
     rpc_reply(call, HELLO);
 }
 
-TEST("2.3", 0, unknown_method_is_answered_unsupported) {
+TEST("limits.3", 0, unknown_method_is_answered_unsupported) {
     struct caller caller;
     caller_init(&caller);
     request(&caller, 999, 1);
@@ -96,7 +96,7 @@ TEST("2.3", 0, unknown_method_is_answered_unsupported) {
     caller_deinit(&caller);
 }
 
-TEST("2.4", 0, time_left_in_a_request_is_a_deadline_on_the_clock_of_the_server) {
+TEST("limits.4", 0, time_left_in_a_request_is_a_deadline_on_the_clock_of_the_server) {
     struct caller caller;
     caller_init(&caller);
     uint64_t before_ns = env_now_ns(caller.fixture.env);
@@ -113,7 +113,7 @@ TEST("2.4", 0, time_left_in_a_request_is_a_deadline_on_the_clock_of_the_server) 
     caller_deinit(&caller);
 }
 
-TEST("2.4", 0, timeout_of_zero_is_no_deadline) {
+TEST("limits.4", 0, timeout_of_zero_is_no_deadline) {
     struct caller caller;
     caller_init(&caller);
     request(&caller, METHOD_HOLD, 1);
@@ -124,7 +124,7 @@ TEST("2.4", 0, timeout_of_zero_is_no_deadline) {
     caller_deinit(&caller);
 }
 
-TEST("2.5", 1, call_that_is_kept_is_answered_later) {
+TEST("limits.5", 1, call_that_is_kept_is_answered_later) {
     struct caller caller;
     caller_init(&caller);
     request(&caller, METHOD_HOLD, 1);
@@ -136,7 +136,7 @@ TEST("2.5", 1, call_that_is_kept_is_answered_later) {
 
 static bool is_cancelled(void *call) { return rpc_call_request(call)->cancel->cancelled; }
 
-TEST("2.6", 3, cancel_frame_fires_the_token_of_its_call_and_no_answer_is_sent) {
+TEST("limits.6", 3, cancel_frame_fires_the_token_of_its_call_and_no_answer_is_sent) {
     struct caller caller;
     caller_init(&caller);
     request(&caller, METHOD_HOLD, 5);
@@ -152,7 +152,7 @@ TEST("2.6", 3, cancel_frame_fires_the_token_of_its_call_and_no_answer_is_sent) {
     caller_deinit(&caller);
 }
 
-TEST("2.6", 2, calls_in_flight_are_as_in_the_example_of_the_lesson) {
+TEST("limits.6", 2, calls_in_flight_are_as_in_the_example_of_the_lesson) {
     struct caller caller;
     caller_init(&caller);
     caller.fixture.server_context.max_calls_per_connection = 2;
@@ -235,7 +235,7 @@ static void request_drawn(struct caller *caller, struct calls_model *model, size
                  timeout_ns == 0 ? "REQUEST_NO_DEADLINE" : "that time plus the timeout");
 }
 
-PROPERTY_TEST("2.6", 0, random_requests_cancels_and_replies_agree_with_a_set_of_calls, 40) {
+PROPERTY_TEST("limits.6", 0, random_requests_cancels_and_replies_agree_with_a_set_of_calls, 40) {
     struct caller caller;
     caller_init(&caller);
     struct calls_model model = {0};

@@ -70,7 +70,7 @@ static void assert_pairs(struct kv_fixture *f, const char *expected) {
     arena_deinit(&arena);
 }
 
-TEST("2", 2, value_that_was_put_is_got) {
+TEST("limits", 2, value_that_was_put_is_got) {
     struct kv_fixture f;
     kv_init(&f);
     assert_status(STATUS_OK, kv_put(&f, "a", "1"));
@@ -79,7 +79,7 @@ TEST("2", 2, value_that_was_put_is_got) {
     kv_deinit(&f);
 }
 
-TEST("2", 2, key_that_was_deleted_is_not_found) {
+TEST("limits", 2, key_that_was_deleted_is_not_found) {
     struct kv_fixture f;
     kv_init(&f);
     assert_status(STATUS_OK, kv_put(&f, "a", "1"));
@@ -88,7 +88,7 @@ TEST("2", 2, key_that_was_deleted_is_not_found) {
     kv_deinit(&f);
 }
 
-TEST("2", 0, scan_gives_the_keys_of_its_range_in_order) {
+TEST("limits", 0, scan_gives_the_keys_of_its_range_in_order) {
     struct kv_fixture f;
     kv_init(&f);
     assert_status(STATUS_OK, kv_put(&f, "c", "3"));
@@ -101,7 +101,7 @@ TEST("2", 0, scan_gives_the_keys_of_its_range_in_order) {
     kv_deinit(&f);
 }
 
-TEST("2", 1, put_that_was_answered_is_there_after_a_crash) {
+TEST("limits", 1, put_that_was_answered_is_there_after_a_crash) {
     struct kv_fixture f;
     kv_init(&f);
     assert_status(STATUS_OK, kv_put(&f, "a", "1"));
@@ -116,7 +116,7 @@ TEST("2", 1, put_that_was_answered_is_there_after_a_crash) {
     kv_deinit(&f);
 }
 
-TEST("2", 0, malformed_request_is_invalid_and_the_node_lives) {
+TEST("limits", 0, malformed_request_is_invalid_and_the_node_lives) {
     struct kv_fixture f;
     kv_init(&f);
     rpc_call(f.client, SIMPLE_KV_METHOD__SIMPLE_KV_PUT, SLICE_LITERAL("\xff\xff\xff"), NULL,

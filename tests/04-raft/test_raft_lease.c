@@ -34,7 +34,7 @@ static bool reads_at_once(struct fixture *f) {
     return f->update.read_count == 1;
 }
 
-TEST("8", 0, a_leader_asks_for_promises_although_nobody_reads) {
+TEST("leases", 0, a_leader_asks_for_promises_although_nobody_reads) {
     struct fixture f = new_leader(3);
     uint64_t first = ask(&f), second = ask(&f);
     if (first == 0) fail_msg("a heartbeat of a leader with leases carries no round");
@@ -43,7 +43,7 @@ TEST("8", 0, a_leader_asks_for_promises_although_nobody_reads) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_begins_no_round_while_the_newest_is_young) {
+TEST("leases", 0, a_leader_begins_no_round_while_the_newest_is_young) {
     struct fixture f = new_leader(3);
     uint64_t first = ask(&f);
     fixture_clear(&f);
@@ -55,7 +55,7 @@ TEST("8", 0, a_leader_begins_no_round_while_the_newest_is_young) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_that_a_majority_has_answered_reads_without_asking) {
+TEST("leases", 0, a_leader_that_a_majority_has_answered_reads_without_asking) {
     struct fixture f = new_leader(3);
     answer(&f, 2, ask(&f));
     if (!reads_at_once(&f))
@@ -65,7 +65,7 @@ TEST("8", 0, a_leader_that_a_majority_has_answered_reads_without_asking) {
     fixture_free(&f);
 }
 
-TEST("8", 1, a_lease_counts_from_the_question) {
+TEST("leases", 1, a_lease_counts_from_the_question) {
     struct fixture f = new_leader(3);
     uint64_t round = ask(&f), asked_ns = f.now_ns;
     f.now_ns += 40 * MS; /* a slow network */
@@ -81,7 +81,7 @@ TEST("8", 1, a_lease_counts_from_the_question) {
     fixture_free(&f);
 }
 
-TEST("8", 0, an_answer_to_an_older_round_grants_less) {
+TEST("leases", 0, an_answer_to_an_older_round_grants_less) {
     struct fixture f = new_leader(3);
     uint64_t older = ask(&f), asked_ns = f.now_ns;
     ask(&f);
@@ -94,7 +94,7 @@ TEST("8", 0, an_answer_to_an_older_round_grants_less) {
     fixture_free(&f);
 }
 
-TEST("8", 1, an_answer_to_a_round_older_than_all_recorded_ones_grants_no_lease) {
+TEST("leases", 1, an_answer_to_a_round_older_than_all_recorded_ones_grants_no_lease) {
     struct fixture f = new_leader(3);
     uint64_t round = ask(&f);
     for (int i = 0; i < 40; i++) {
@@ -108,7 +108,7 @@ TEST("8", 1, an_answer_to_a_round_older_than_all_recorded_ones_grants_no_lease) 
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_that_no_majority_has_answered_has_no_lease) {
+TEST("leases", 0, a_leader_that_no_majority_has_answered_has_no_lease) {
     struct fixture f = new_leader(3);
     ask(&f);
     if (raft_lease_end(f.raft) != 0)
@@ -117,7 +117,7 @@ TEST("8", 0, a_leader_that_no_majority_has_answered_has_no_lease) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_minority_grants_no_lease) {
+TEST("leases", 0, a_minority_grants_no_lease) {
     struct fixture f = new_leader(5);
     uint64_t before_ns = raft_lease_end(f.raft), round = ask(&f);
     answer(&f, 2, round);
@@ -128,7 +128,7 @@ TEST("8", 0, a_minority_grants_no_lease) {
     fixture_free(&f);
 }
 
-TEST("8", 2, a_leader_that_stopped_leading_has_no_lease) {
+TEST("leases", 2, a_leader_that_stopped_leading_has_no_lease) {
     struct fixture f = new_leader(3);
     answer(&f, 2, ask(&f));
     struct raft_message news = {
@@ -141,7 +141,7 @@ TEST("8", 2, a_leader_that_stopped_leading_has_no_lease) {
 
 /* The second leadership of a node: its rounds go on counting, and the first append carries a number
  * that was begun long ago. */
-TEST("8", 1, a_lease_does_not_count_from_when_the_leader_got_ready) {
+TEST("leases", 1, a_lease_does_not_count_from_when_the_leader_got_ready) {
     struct fixture f = new_leader(3);
     answer(&f, 2, ask(&f));
     struct raft_message news = {
@@ -163,7 +163,7 @@ TEST("8", 1, a_lease_does_not_count_from_when_the_leader_got_ready) {
     fixture_free(&f);
 }
 
-TEST("8", 1, a_round_that_a_read_began_is_not_new_in_a_later_turn) {
+TEST("leases", 1, a_round_that_a_read_began_is_not_new_in_a_later_turn) {
     struct fixture f = new_leader(3);
     ask(&f);
     f.now_ns += 5 * MS;
@@ -181,7 +181,7 @@ TEST("8", 1, a_round_that_a_read_began_is_not_new_in_a_later_turn) {
 }
 
 /* Each read asks, and answers take 50 ms. */
-TEST("8", 0, a_leader_that_is_asked_all_the_time_gets_a_lease_too) {
+TEST("leases", 0, a_leader_that_is_asked_all_the_time_gets_a_lease_too) {
     struct fixture f = new_leader(3);
     f.now_ns += 300 * MS; /* the network was away: no lease is left */
     uint64_t sent[50] = {0};

@@ -1,4 +1,4 @@
-/* Joint consensus: the rules of lesson 9. Learners, removals and snapshots are in reference/. */
+/* Joint consensus: the rules of lesson 4.d. Learners, removals and snapshots are in reference/. */
 #include <string.h>
 
 #include "raft_world.h"
@@ -25,13 +25,13 @@ static void expect_change(struct fixture *f, const char *wanted, enum status exp
 
 /* ---- configurations as values --------------------------------------------------------------- */
 
-TEST("9", 0, leaving_makes_voters_of_the_incoming_and_drops_the_outgoing) {
+TEST("membership", 0, leaving_makes_voters_of_the_incoming_and_drops_the_outgoing) {
     struct raft_configuration joint = members("1 2- 3+ 4l"),
                               next = raft_configuration_leave(&joint);
     expect_members(&next, "1 3 4(learner)", "after \"1 2(outgoing) 3(incoming) 4(learner)\"");
 }
 
-TEST("9", 0, leaving_does_not_give_a_replica_id_out_again) {
+TEST("membership", 0, leaving_does_not_give_a_replica_id_out_again) {
     struct raft_configuration joint = members("1 2 3-"), next = raft_configuration_leave(&joint);
     if (next.next_replica != 4)
         fail_msg("replicas 1 to 3 have existed, and the next one would get the id %d",
@@ -45,21 +45,21 @@ static void expect_step(const char *from, const char *to, const char *expected, 
     expect_members(&next, expected, when);
 }
 
-TEST("9", 2, a_voter_that_is_not_wanted_still_votes_among_the_old) {
+TEST("membership", 2, a_voter_that_is_not_wanted_still_votes_among_the_old) {
     expect_step("1 2 3", "1 2", "1 2 3(outgoing)", "on the way from 1 2 3 to 1 2");
 }
 
-TEST("9", 2, a_learner_that_is_promoted_votes_only_among_the_new) {
+TEST("membership", 2, a_learner_that_is_promoted_votes_only_among_the_new) {
     expect_step("1 2 3l", "1 2 3", "1 2 3(incoming)", "when learner 3 is to become a voter");
 }
 
-TEST("9", 0, a_learner_stays_a_learner_or_goes_at_once) {
+TEST("membership", 0, a_learner_stays_a_learner_or_goes_at_once) {
     expect_step("1 2l 3l", "1 2l", "1 2(learner)", "when learner 3 is removed");
 }
 
 /* ---- the second step ------------------------------------------------------------------------ */
 
-TEST("9", 2, the_leader_leaves_a_joint_configuration_as_soon_as_it_is_committed) {
+TEST("membership", 2, the_leader_leaves_a_joint_configuration_as_soon_as_it_is_committed) {
     const char *joint = "1 2 3(outgoing) 4(incoming)";
     struct fixture f = leader_of("1 2 3 4l");
     assert_status(STATUS_OK, change(&f, "1 2 4"));
@@ -76,14 +76,14 @@ TEST("9", 2, the_leader_leaves_a_joint_configuration_as_soon_as_it_is_committed)
     fixture_free(&f);
 }
 
-TEST("9", 0, a_new_leader_leaves_the_joint_configuration_that_it_finds) {
+TEST("membership", 0, a_new_leader_leaves_the_joint_configuration_that_it_finds) {
     struct fixture f = leader_of("1 2 3- 4+");
     expect_members(raft_configuration(f.raft), "1 2 4",
                    "when a new leader has committed its first entry,");
     fixture_free(&f);
 }
 
-TEST("9", 0, a_leader_that_hands_over_leaves_the_second_step_to_its_heir) {
+TEST("membership", 0, a_leader_that_hands_over_leaves_the_second_step_to_its_heir) {
     struct fixture f = leader_of("1 2 3");
     assert_status(STATUS_OK, change(&f, "1 2"));
     assert_status(STATUS_OK, transfer(&f, 2));
@@ -97,7 +97,7 @@ TEST("9", 0, a_leader_that_hands_over_leaves_the_second_step_to_its_heir) {
 /* On the way from 1 2 3 to 1 4 5. We are node 1, and count on both sides. */
 static const char *const HALVES[] = {"23", "45"}, *const HALF_NAMES[] = {"old", "new"};
 
-TEST("9", 2, a_joint_configuration_commits_nothing_with_one_of_its_two_majorities) {
+TEST("membership", 2, a_joint_configuration_commits_nothing_with_one_of_its_two_majorities) {
     for (size_t i = 0; i < 2; i++) {
         struct fixture f = leader_of("1 2 3 4l 5l");
         assert_status(STATUS_OK, change(&f, "1 4 5"));
@@ -111,7 +111,7 @@ TEST("9", 2, a_joint_configuration_commits_nothing_with_one_of_its_two_majoritie
     }
 }
 
-TEST("9", 2, a_joint_configuration_elects_nobody_with_one_of_its_two_majorities) {
+TEST("membership", 2, a_joint_configuration_elects_nobody_with_one_of_its_two_majorities) {
     for (uint64_t first = 2; first <= 4; first += 2) {
         struct fixture f = member_of("1 2- 3- 4+ 5+");
         lose_patience(&f);
@@ -127,7 +127,7 @@ TEST("9", 2, a_joint_configuration_elects_nobody_with_one_of_its_two_majorities)
     }
 }
 
-TEST("9", 0, an_election_is_lost_as_soon_as_one_side_has_refused) {
+TEST("membership", 0, an_election_is_lost_as_soon_as_one_side_has_refused) {
     for (uint64_t first = 2; first <= 4; first += 2) {
         struct fixture f = member_of("1 2- 3- 4+ 5+");
         lose_patience(&f);
@@ -145,7 +145,7 @@ TEST("9", 0, an_election_is_lost_as_soon_as_one_side_has_refused) {
 
 /* ---- the log -------------------------------------------------------------------------------- */
 
-TEST("9", 3, a_configuration_counts_at_once_and_is_rolled_back_with_the_log) {
+TEST("membership", 3, a_configuration_counts_at_once_and_is_rolled_back_with_the_log) {
     struct fixture f = member_of("1l 2 3");
     get_entry(&f, 1, 1, "1+ 2 3", 1);
     expect_members(raft_configuration(f.raft), "1(incoming) 2 3",
@@ -173,7 +173,7 @@ TEST("9", 3, a_configuration_counts_at_once_and_is_rolled_back_with_the_log) {
     fixture_free(&f);
 }
 
-TEST("9", 3, one_append_may_bring_two_configurations_and_another_may_overwrite_both) {
+TEST("membership", 3, one_append_may_bring_two_configurations_and_another_may_overwrite_both) {
     struct fixture f = member_of("1 2 3");
     struct raft_entry entries[] = {{.term = 1, .type = RAFT_ENTRY_CONFIGURATION},
                                    {.term = 1, .type = RAFT_ENTRY_CONFIGURATION}};
@@ -204,7 +204,7 @@ TEST("9", 3, one_append_may_bring_two_configurations_and_another_may_overwrite_b
     fixture_free(&f);
 }
 
-TEST("9", 1, a_new_leader_stays_in_a_joint_configuration_until_its_no_op_is_committed) {
+TEST("membership", 1, a_new_leader_stays_in_a_joint_configuration_until_its_no_op_is_committed) {
     struct fixture f = member_of("1 2- 3- 4+ 5+");
     win(&f);
     next_turn(&f);
@@ -215,7 +215,7 @@ TEST("9", 1, a_new_leader_stays_in_a_joint_configuration_until_its_no_op_is_comm
     fixture_free(&f);
 }
 
-TEST("9", 3, an_append_that_comes_twice_does_not_bring_an_old_configuration_back) {
+TEST("membership", 3, an_append_that_comes_twice_does_not_bring_an_old_configuration_back) {
     struct fixture f = member_of("1 2 3");
     get_entry(&f, 1, 1, "1 2 3 4l", 1);
     get_entry(&f, 1, 2, "1 2 3 4l 5l", 2);
@@ -225,7 +225,7 @@ TEST("9", 3, an_append_that_comes_twice_does_not_bring_an_old_configuration_back
     fixture_free(&f);
 }
 
-TEST("9", 3, a_configuration_that_an_append_repeats_is_not_remembered_twice) {
+TEST("membership", 3, a_configuration_that_an_append_repeats_is_not_remembered_twice) {
     struct fixture f = member_of("1 2 3");
     get_entry(&f, 1, 1, "1 2 3 4l", 1);
     struct raft_entry entries[] = {{.term = 1, .type = RAFT_ENTRY_CONFIGURATION}, {.term = 1}};
@@ -244,7 +244,7 @@ TEST("9", 3, a_configuration_that_an_append_repeats_is_not_remembered_twice) {
 
 /* ---- one change at a time ------------------------------------------------------------------- */
 
-TEST("9", 1, a_change_is_refused_until_the_last_one_is_applied) {
+TEST("membership", 1, a_change_is_refused_until_the_last_one_is_applied) {
     struct fixture f = leader_of("1 2 3");
     expect_change(&f, "1 2 3 4l", STATUS_OK, "at a leader that is ready,");
     expect_change(&f, "1 2 3 5l", STATUS_BUSY, "while the last one is not committed,");
@@ -257,7 +257,7 @@ TEST("9", 1, a_change_is_refused_until_the_last_one_is_applied) {
 }
 
 /* An earlier leader may have begun another change, which this one knows nothing of. */
-TEST("9", 1, a_new_leader_refuses_a_change_until_its_no_op_is_committed) {
+TEST("membership", 1, a_new_leader_refuses_a_change_until_its_no_op_is_committed) {
     struct fixture f = member_of("1 2 3");
     expect_change(&f, "1 2", STATUS_NOT_LEADER, "at a follower");
     win(&f);
@@ -267,14 +267,14 @@ TEST("9", 1, a_new_leader_refuses_a_change_until_its_no_op_is_committed) {
     fixture_free(&f);
 }
 
-TEST("9", 0, a_leader_that_hands_over_takes_no_change) {
+TEST("membership", 0, a_leader_that_hands_over_takes_no_change) {
     struct fixture f = leader_of("1 2 3");
     assert_status(STATUS_OK, transfer(&f, 2));
     expect_change(&f, "1 3", STATUS_NOT_LEADER, "during a leadership transfer,");
     fixture_free(&f);
 }
 
-TEST("9", 0, a_group_that_was_given_plain_voters_takes_no_change) {
+TEST("membership", 0, a_group_that_was_given_plain_voters_takes_no_change) {
     struct fixture f = fixture_new(3, 0, 0, "", 0);
     fixture_become_ready(&f);
     expect_change(&f, "1 2", STATUS_INVALID, "in a group whose members are fixed,");
@@ -282,7 +282,7 @@ TEST("9", 0, a_group_that_was_given_plain_voters_takes_no_change) {
     fixture_free(&f);
 }
 
-TEST("9", 0, a_node_cannot_vote_before_it_was_a_learner) {
+TEST("membership", 0, a_node_cannot_vote_before_it_was_a_learner) {
     struct fixture f = leader_of("1 2 3");
     expect_change(&f, "1 2 3 4", STATUS_INVALID, "if it would make a non-member a voter,");
     assert_log(&f, "2");
@@ -291,7 +291,8 @@ TEST("9", 0, a_node_cannot_vote_before_it_was_a_learner) {
 
 /* ---- all together --------------------------------------------------------------------------- */
 
-RANDOM_TEST("9", 2, nothing_is_lost_while_members_change_nodes_crash_and_the_network_splits) {
+RANDOM_TEST("membership", 2,
+            nothing_is_lost_while_members_change_nodes_crash_and_the_network_splits) {
     TEST_LIMIT(60000);
     for (uint64_t seed = 1; seed <= 8; seed++) {
         struct world *world = world_new(&(struct world_options){.seed = seed,

@@ -28,14 +28,14 @@ static size_t votes_needed(size_t voters) {
     return granted;
 }
 
-TEST("1", 0, two_majorities_always_share_a_voter) {
+TEST("elections", 0, two_majorities_always_share_a_voter) {
     for (size_t voters = 1; voters <= RAFT_MAX_VOTERS; voters++)
         if (2 * votes_needed(voters) <= voters)
             fail_msg("of %zu voters %zu are enough to win, so two candidates can win at once",
                      voters, votes_needed(voters));
 }
 
-TEST("1", 0, a_majority_is_no_larger_than_needed) {
+TEST("elections", 0, a_majority_is_no_larger_than_needed) {
     assert_int_equal(1, votes_needed(1));
     assert_int_equal(2, votes_needed(2));
     assert_int_equal(2, votes_needed(3));
@@ -57,7 +57,7 @@ static void assert_election(const struct raft_quorum *quorum, enum raft_election
                  quorum->peer_count + 1, granted, refused, names[election], names[expected]);
 }
 
-TEST("1", 0, an_election_is_won_by_a_majority_of_all_voters_not_of_those_who_answered) {
+TEST("elections", 0, an_election_is_won_by_a_majority_of_all_voters_not_of_those_who_answered) {
     struct raft_quorum quorum = new_quorum(5);
     raft_quorum_begin_election(&quorum);
     raft_quorum_count_vote(&quorum, 2, true);
@@ -68,7 +68,7 @@ TEST("1", 0, an_election_is_won_by_a_majority_of_all_voters_not_of_those_who_ans
     raft_quorum_deinit(&quorum);
 }
 
-TEST("1", 0, an_election_is_lost_when_a_majority_can_no_longer_be_had) {
+TEST("elections", 0, an_election_is_lost_when_a_majority_can_no_longer_be_had) {
     struct raft_quorum quorum = new_quorum(4);
     raft_quorum_begin_election(&quorum);
     raft_quorum_count_vote(&quorum, 2, false);
@@ -89,7 +89,7 @@ static void append_terms(struct raft_log *log, const char *terms) {
     }
 }
 
-TEST("1", 0, a_log_is_up_to_date_by_its_last_term_first_and_its_length_second) {
+TEST("elections", 0, a_log_is_up_to_date_by_its_last_term_first_and_its_length_second) {
     struct raft_log log;
     raft_log_init(&log, 0, 0, NULL, 0);
     append_terms(&log, "1 2 2");

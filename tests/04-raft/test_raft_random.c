@@ -58,7 +58,7 @@ static void run_seeds(struct world_options options, uint64_t duration_ns, unsign
 }
 
 /* No more than Figure 2, and all faults: it is slower to find a leader, and no less safe. */
-RANDOM_TEST("4", 5, figure_2_alone_survives_crashes_partitions_and_a_bad_network) {
+RANDOM_TEST("commitment", 5, figure_2_alone_survives_crashes_partitions_and_a_bad_network) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 3);
     options.plain = options.no_reads = true;
@@ -69,7 +69,7 @@ RANDOM_TEST("4", 5, figure_2_alone_survives_crashes_partitions_and_a_bad_network
     run_seeds(options, 4000 * MS, 100);
 }
 
-RANDOM_TEST("5", 0, a_leader_that_is_kept_in_place_can_still_be_replaced) {
+RANDOM_TEST("pre-vote", 0, a_leader_that_is_kept_in_place_can_still_be_replaced) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 5);
     options.no_reads = true;
@@ -79,7 +79,7 @@ RANDOM_TEST("5", 0, a_leader_that_is_kept_in_place_can_still_be_replaced) {
     run_seeds(options, 4000 * MS, 50);
 }
 
-RANDOM_TEST("6", 1, a_read_sees_all_that_was_committed_before_it_was_asked_for) {
+RANDOM_TEST("reads", 1, a_read_sees_all_that_was_committed_before_it_was_asked_for) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 3);
     options.compact = 0;
@@ -88,7 +88,7 @@ RANDOM_TEST("6", 1, a_read_sees_all_that_was_committed_before_it_was_asked_for) 
     run_seeds(options, 4000 * MS, 100);
 }
 
-RANDOM_TEST("7", 0, nothing_is_lost_when_the_network_drops_and_duplicates) {
+RANDOM_TEST("snapshots", 0, nothing_is_lost_when_the_network_drops_and_duplicates) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 3);
     options.drop = 100;
@@ -97,7 +97,7 @@ RANDOM_TEST("7", 0, nothing_is_lost_when_the_network_drops_and_duplicates) {
     run_seeds(options, 3000 * MS, 150);
 }
 
-RANDOM_TEST("7", 0, nothing_is_lost_when_nodes_crash_without_what_they_had_not_synced) {
+RANDOM_TEST("snapshots", 0, nothing_is_lost_when_nodes_crash_without_what_they_had_not_synced) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 3);
     options.crash = 300;
@@ -105,7 +105,7 @@ RANDOM_TEST("7", 0, nothing_is_lost_when_nodes_crash_without_what_they_had_not_s
     run_seeds(options, 5000 * MS, 150);
 }
 
-RANDOM_TEST("7", 0, partitions_never_give_a_term_two_leaders) {
+RANDOM_TEST("snapshots", 0, partitions_never_give_a_term_two_leaders) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 5);
     options.partition = 200;
@@ -128,25 +128,25 @@ static struct world_options everything(size_t nodes) {
     return options;
 }
 
-RANDOM_TEST("6", 0, one_node_survives_all_faults_at_once) {
+RANDOM_TEST("reads", 0, one_node_survives_all_faults_at_once) {
     TEST_LIMIT(60000);
     run_seeds(everything(1), 4000 * MS, 100);
 }
-RANDOM_TEST("7", 0, three_nodes_survive_all_faults_at_once) {
+RANDOM_TEST("snapshots", 0, three_nodes_survive_all_faults_at_once) {
     TEST_LIMIT(60000);
     run_seeds(everything(3), 4000 * MS, 200);
 }
-RANDOM_TEST("7", 0, five_nodes_survive_all_faults_at_once) {
+RANDOM_TEST("snapshots", 0, five_nodes_survive_all_faults_at_once) {
     TEST_LIMIT(60000);
     run_seeds(everything(5), 4000 * MS, 80);
 }
-RANDOM_TEST("7", 0, seven_nodes_survive_all_faults_at_once) {
+RANDOM_TEST("snapshots", 0, seven_nodes_survive_all_faults_at_once) {
     TEST_LIMIT(60000);
     run_seeds(everything(7), 4000 * MS, 40);
 }
 
 /* Leases rest on clocks: each runs at a rate of its own, up to 6 % wrong. */
-RANDOM_TEST("8", 2,
+RANDOM_TEST("leases", 2,
             no_read_is_out_of_date_when_clocks_drift_leaders_change_and_the_network_splits) {
     TEST_LIMIT(60000);
     struct world_options options = mild(0, 3);

@@ -19,35 +19,35 @@ static void expect_indexes(struct progress before, const char *event, struct pro
                  (int)match, (int)next, rule);
 }
 
-TEST("3", 0, an_acceptance_raises_match_and_moves_next_past_it) {
+TEST("replication", 0, an_acceptance_raises_match_and_moves_next_past_it) {
     struct progress before = follower_at(2, 5), after = before;
     progress_accepted(&after, 4, 5);
     expect_indexes(before, "the follower acknowledges the log up to 5", after, 5, 6,
                    "an acknowledged entry is not sent again");
 }
 
-TEST("3", 0, an_acceptance_does_not_resend_the_entries_in_flight) {
+TEST("replication", 0, an_acceptance_does_not_resend_the_entries_in_flight) {
     struct progress before = follower_at(2, 10), after = before;
     progress_accepted(&after, 2, 5);
     expect_indexes(before, "the follower acknowledges the log up to 5", after, 5, 10,
                    "entries 6 to 9 are sent, but not acknowledged yet");
 }
 
-TEST("3", 0, an_old_acceptance_lowers_neither_index) {
+TEST("replication", 0, an_old_acceptance_lowers_neither_index) {
     struct progress before = follower_at(7, 8), after = before;
     progress_accepted(&after, 2, 5);
     expect_indexes(before, "an old reply acknowledges the log up to 5", after, 7, 8,
                    "the follower still has what it acknowledged later");
 }
 
-TEST("3", 0, a_rejection_moves_next_to_the_entry_after_the_hint) {
+TEST("replication", 0, a_rejection_moves_next_to_the_entry_after_the_hint) {
     struct progress before = follower_at(0, 11), after = before;
     progress_refused(&after, 10, 3);
     expect_indexes(before, "a rejection leads to the hint 3", after, 0, 4,
                    "entry 3 may match, but only an acceptance proves that");
 }
 
-TEST("3", 0, a_rejection_does_not_move_next_back_to_an_acknowledged_entry) {
+TEST("replication", 0, a_rejection_does_not_move_next_back_to_an_acknowledged_entry) {
     struct progress before = follower_at(6, 11), after = before;
     progress_refused(&after, 10, 3);
     expect_indexes(before, "a delayed rejection leads to the hint 3", after, 6, 7,
@@ -96,7 +96,7 @@ static void check_append(struct append_case append) {
     fixture_free(&f);
 }
 
-TEST("3", 3, the_consistency_check_compares_the_index_and_the_term) {
+TEST("replication", 3, the_consistency_check_compares_the_index_and_the_term) {
     check_append((struct append_case){"1 1", 3, 1, "1", true, "1 1", "its log has no entry 3"});
     check_append(
         (struct append_case){"1 1", 2, 2, "2", true, "1 1", "its entry 2 has another term"});
@@ -104,14 +104,14 @@ TEST("3", 3, the_consistency_check_compares_the_index_and_the_term) {
                                       "the consistency check applies to heartbeats too"});
 }
 
-TEST("3", 3, new_entries_are_stored_after_the_previous_entry) {
+TEST("replication", 3, new_entries_are_stored_after_the_previous_entry) {
     check_append(
         (struct append_case){"1 1", 2, 1, "2 3", false, "1 1 2 3", "the entries continue its log"});
     check_append((struct append_case){"", 0, 0, "1 2", false, "1 2",
                                       "every log has the previous entry (0, term 0)"});
 }
 
-TEST("3", 3, entries_beyond_the_end_of_the_log_need_no_truncation) {
+TEST("replication", 3, entries_beyond_the_end_of_the_log_need_no_truncation) {
     struct fixture f = expect_append(
         (struct append_case){"1 1", 2, 1, "2", false, "1 1 2", "the entry continues its log"});
     if (f.raft->durable.term_floor != 0)
@@ -119,20 +119,20 @@ TEST("3", 3, entries_beyond_the_end_of_the_log_need_no_truncation) {
     fixture_free(&f);
 }
 
-TEST("3", 3, a_conflict_removes_the_entry_and_all_later_ones) {
+TEST("replication", 3, a_conflict_removes_the_entry_and_all_later_ones) {
     check_append((struct append_case){"1 2 2 2", 1, 1, "3", false, "1 3",
                                       "entry 2 conflicts, so the later ones are stale too"});
     check_append((struct append_case){"1 2 2 2", 0, 0, "1 2 3", false, "1 2 3",
                                       "the first conflict is at entry 3"});
 }
 
-TEST("3", 3, a_delayed_append_or_heartbeat_does_not_shorten_the_log) {
+TEST("replication", 3, a_delayed_append_or_heartbeat_does_not_shorten_the_log) {
     const char *rule = "nothing conflicts, and the later entries may have been acknowledged";
     check_append((struct append_case){"1 1 1 1", 1, 1, "1", false, "1 1 1 1", rule});
     check_append((struct append_case){"1 1 1 1", 2, 1, "", false, "1 1 1 1", rule});
 }
 
-TEST("3", 5, entries_that_the_log_has_are_not_removed_and_stored_again) {
+TEST("replication", 5, entries_that_the_log_has_are_not_removed_and_stored_again) {
     struct fixture f = expect_append(
         (struct append_case){"1 1 2", 1, 1, "1 2 3", false, "1 1 2 3", "only entry 4 is new"});
     if (raft_stored(f.raft).first != 4)
@@ -153,7 +153,7 @@ static void expect_match(const char *log, uint64_t previous, const char *entries
     fixture_free(&f);
 }
 
-TEST("3", 5, an_acceptance_acknowledges_the_log_up_to_the_end_of_the_append) {
+TEST("replication", 5, an_acceptance_acknowledges_the_log_up_to_the_end_of_the_append) {
     expect_match("1", 1, "1 1", 3);
     expect_match("1 1 1 1", 1, "1", 2);
     expect_match("1 1 1 1", 2, "", 2);
@@ -170,7 +170,7 @@ static void expect_commit(const char *entries, uint64_t leader_commit, uint64_t 
     fixture_free(&f);
 }
 
-TEST("3", 5, a_follower_adopts_the_commit_index_as_far_as_the_append_proves_a_match) {
+TEST("replication", 5, a_follower_adopts_the_commit_index_as_far_as_the_append_proves_a_match) {
     expect_commit("1", 2, 2, "it adopts the leader's commit index");
     expect_commit("1", 4, 3, "the append verifies the log up to entry 3, and no further");
     expect_commit("", 2, 2, "a heartbeat carries the commit index too");
@@ -178,7 +178,7 @@ TEST("3", 5, a_follower_adopts_the_commit_index_as_far_as_the_append_proves_a_ma
 
 /* ---- the leader ----------------------------------------------------------------------------- */
 
-TEST("3", 0, a_new_leader_sends_its_no_op_first) {
+TEST("replication", 0, a_new_leader_sends_its_no_op_first) {
     struct fixture f = fixture_plain(3, 1, 0, "1 1 1", 0);
     fixture_win(&f);
     if (raft_log_last(&f.raft->log) != 4)
@@ -192,7 +192,7 @@ TEST("3", 0, a_new_leader_sends_its_no_op_first) {
     fixture_free(&f);
 }
 
-TEST("3", 3, an_append_carries_the_previous_entry_and_the_commit_index) {
+TEST("replication", 3, an_append_carries_the_previous_entry_and_the_commit_index) {
     struct fixture f = fixture_plain(3, 4, 0, "1 1 2", 2);
     fixture_become_leader(&f);
     const struct raft_message *append = fixture_sent(&f, RAFT_MESSAGE_APPEND, 2);
@@ -209,7 +209,7 @@ TEST("3", 3, an_append_carries_the_previous_entry_and_the_commit_index) {
 }
 
 /* Without that heartbeat, losing the appends in flight would cut the follower off for good. */
-TEST("3", 0, a_follower_whose_window_is_full_still_gets_heartbeats) {
+TEST("replication", 0, a_follower_whose_window_is_full_still_gets_heartbeats) {
     struct fixture f = fixture_plain(3, 0, 0, "", 0);
     fixture_become_ready(&f);
     for (size_t i = 0; i <= f.raft->quorum.peers[0].window_capacity; i++) {

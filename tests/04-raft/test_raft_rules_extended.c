@@ -1,11 +1,12 @@
-/* test_raft_rules_extended.c - each rule of lessons 5 to 8, on a node in a random state. */
+/* test_raft_rules_extended.c - each rule of lessons 4.b to 4.c, on a node in a random state. */
 #include "raft_state.h"
 
 enum { CASES = 1000 };
 
 /* ---- pre-vote and check-quorum -------------------------------------------------------------- */
 
-PROPERTY_TEST("5", 2, any_pre_vote_request_gets_the_first_verdict_that_applies_and_changes_nothing,
+PROPERTY_TEST("pre-vote", 2,
+              any_pre_vote_request_gets_the_first_verdict_that_applies_and_changes_nothing,
               2 * CASES) {
     struct drawn_node node;
     draw_node(&node, draw_role(), 2);
@@ -30,7 +31,7 @@ PROPERTY_TEST("5", 2, any_pre_vote_request_gets_the_first_verdict_that_applies_a
     expect_state(&node, 1);
 }
 
-PROPERTY_TEST("5", 1, any_node_starts_a_pre_vote_without_changing_its_term_or_vote, CASES) {
+PROPERTY_TEST("pre-vote", 1, any_node_starts_a_pre_vote_without_changing_its_term_or_vote, CASES) {
     struct drawn_node node;
     draw_node(&node, (enum raft_role)draw_below(RAFT_LEADER), 0);
     size_t peers = node.raft->quorum.peer_count;
@@ -53,7 +54,7 @@ PROPERTY_TEST("5", 1, any_node_starts_a_pre_vote_without_changing_its_term_or_vo
     expect_state(&node, peers);
 }
 
-PROPERTY_TEST("5", 1, any_pre_vote_reply_counts_unless_it_is_stale, 2 * CASES) {
+PROPERTY_TEST("pre-vote", 1, any_pre_vote_reply_counts_unless_it_is_stale, 2 * CASES) {
     struct drawn_node node;
     draw_node(&node, draw_chance(30) ? draw_role() : RAFT_PRE_CANDIDATE, 1);
     enum raft_election result;
@@ -75,7 +76,8 @@ PROPERTY_TEST("5", 1, any_pre_vote_reply_counts_unless_it_is_stale, 2 * CASES) {
 }
 
 /* Stepping down a moment early is harmless, so no reply is a nanosecond short of the timeout. */
-PROPERTY_TEST("5", 3, any_leader_steps_down_once_a_majority_has_been_silent_for_a_timeout, CASES) {
+PROPERTY_TEST("pre-vote", 3, any_leader_steps_down_once_a_majority_has_been_silent_for_a_timeout,
+              CASES) {
     static const uint64_t ages_ms[] = {0, 125, 249, 250, 251};
     struct drawn_node node;
     draw_node(&node, RAFT_LEADER, 0);
@@ -147,7 +149,7 @@ static void expect_released(struct drawn_node *node, struct reads_model *model) 
     assert_model(0, model->count - model->released, node->raft->reads.count);
 }
 
-PROPERTY_TEST("6", 2, random_reads_are_released_in_order_when_a_majority_has_echoed_their_round,
+PROPERTY_TEST("reads", 2, random_reads_are_released_in_order_when_a_majority_has_echoed_their_round,
               CASES) {
     struct drawn_node node;
     draw_node(&node, RAFT_LEADER, 0);
@@ -179,7 +181,7 @@ PROPERTY_TEST("6", 2, random_reads_are_released_in_order_when_a_majority_has_ech
     expect_state(&node, 0);
 }
 
-PROPERTY_TEST("6", 0, any_node_but_a_leader_rejects_a_read, 50) {
+PROPERTY_TEST("reads", 0, any_node_but_a_leader_rejects_a_read, 50) {
     struct drawn_node node;
     draw_node(&node, (enum raft_role)draw_below(RAFT_LEADER), 1);
     assert_status(STATUS_NOT_LEADER,
@@ -198,7 +200,8 @@ static void expect_announcement(const struct drawn_node *node, size_t index,
     assert_model(0, progress->snapshot_term, announcement->log_term);
 }
 
-PROPERTY_TEST("7", 0, any_followers_get_their_snapshots_requested_repeated_or_timed_out, CASES) {
+PROPERTY_TEST("snapshots", 0, any_followers_get_their_snapshots_requested_repeated_or_timed_out,
+              CASES) {
     struct drawn_node node;
     draw_node(&node, RAFT_LEADER, 1);
     struct raft *raft = node.raft;
@@ -245,7 +248,7 @@ PROPERTY_TEST("7", 0, any_followers_get_their_snapshots_requested_repeated_or_ti
     expect_state(&node, announcements);
 }
 
-PROPERTY_TEST("7", 0, any_report_about_a_snapshot_takes_effect_unless_it_is_stale, CASES) {
+PROPERTY_TEST("snapshots", 0, any_report_about_a_snapshot_takes_effect_unless_it_is_stale, CASES) {
     struct drawn_node node;
     draw_node(&node, draw_chance(30) ? draw_role() : RAFT_LEADER, 1);
     struct progress *peer = &node.raft->quorum.peers[0];
@@ -269,7 +272,7 @@ PROPERTY_TEST("7", 0, any_report_about_a_snapshot_takes_effect_unless_it_is_stal
     expect_state(&node, current && event.ok);
 }
 
-PROPERTY_TEST("7", 2, any_snapshot_is_installed_unless_the_log_has_its_last_entry, CASES) {
+PROPERTY_TEST("snapshots", 2, any_snapshot_is_installed_unless_the_log_has_its_last_entry, CASES) {
     struct drawn_node node;
     draw_node(&node, RAFT_FOLLOWER, 1);
     struct raft *expected = &node.expected;
@@ -310,7 +313,7 @@ PROPERTY_TEST("7", 2, any_snapshot_is_installed_unless_the_log_has_its_last_entr
     expect_state(&node, 1);
 }
 
-PROPERTY_TEST("7", 4, any_log_restarts_after_an_installed_snapshot, CASES) {
+PROPERTY_TEST("snapshots", 4, any_log_restarts_after_an_installed_snapshot, CASES) {
     struct drawn_node node;
     draw_node(&node, RAFT_FOLLOWER, 1);
     struct raft *expected = &node.expected;
@@ -352,7 +355,7 @@ static void draw_lease(struct drawn_node *node) {
     expect_unchanged(node);
 }
 
-PROPERTY_TEST("8", 1, any_lease_starts_a_new_round_exactly_when_its_newest_is_too_old, CASES) {
+PROPERTY_TEST("leases", 1, any_lease_starts_a_new_round_exactly_when_its_newest_is_too_old, CASES) {
     struct drawn_node node;
     draw_lease(&node);
     const struct raft_lease_round *before = node.expected.lease.rounds,
@@ -372,7 +375,8 @@ PROPERTY_TEST("8", 1, any_lease_starts_a_new_round_exactly_when_its_newest_is_to
     expect_state(&node, 0);
 }
 
-PROPERTY_TEST("8", 1, any_lease_ends_after_the_newest_recorded_round_that_a_majority_has_echoed,
+PROPERTY_TEST("leases", 1,
+              any_lease_ends_after_the_newest_recorded_round_that_a_majority_has_echoed,
               2 * CASES) {
     struct drawn_node node;
     draw_lease(&node);
@@ -395,7 +399,7 @@ PROPERTY_TEST("8", 1, any_lease_ends_after_the_newest_recorded_round_that_a_majo
     expect_state(&node, 0);
 }
 
-PROPERTY_TEST("8", 0, any_transfer_starts_afresh_or_fails_with_the_first_error_that_applies,
+PROPERTY_TEST("leases", 0, any_transfer_starts_afresh_or_fails_with_the_first_error_that_applies,
               CASES) {
     struct drawn_node node;
     draw_node(&node, draw_chance(25) ? draw_role() : RAFT_LEADER, 1);
@@ -418,7 +422,7 @@ PROPERTY_TEST("8", 0, any_transfer_starts_afresh_or_fails_with_the_first_error_t
     expect_state(&node, 0);
 }
 
-PROPERTY_TEST("8", 3, any_leader_that_asks_its_target_gives_up_its_lease, 100) {
+PROPERTY_TEST("leases", 3, any_leader_that_asks_its_target_gives_up_its_lease, 100) {
     struct drawn_node node;
     draw_node(&node, RAFT_LEADER, 1);
     struct raft *raft = node.raft;
@@ -434,7 +438,7 @@ PROPERTY_TEST("8", 3, any_leader_that_asks_its_target_gives_up_its_lease, 100) {
     expect_state(&node, 1);
 }
 
-PROPERTY_TEST("8", 5, any_target_starts_a_flagged_election_only_for_its_own_leader, CASES) {
+PROPERTY_TEST("leases", 5, any_target_starts_a_flagged_election_only_for_its_own_leader, CASES) {
     struct drawn_node node;
     draw_node(&node, draw_chance(30) ? draw_role() : RAFT_FOLLOWER, 2);
     struct raft *raft = node.raft;

@@ -1,4 +1,4 @@
-/* test_raft_rules_members.c - each rule of lesson 9, for any members and any node's state. */
+/* test_raft_rules_members.c - each rule of lesson 4.d, for any members and any node's state. */
 #include "raft_state.h"
 #include "test_raft_members.h"
 
@@ -26,7 +26,8 @@ static void add_member(struct raft_configuration *configuration, uint64_t node,
         (struct raft_member){node, 20 - node, suffrage};
 }
 
-EXHAUSTIVE_TEST("9", 2, every_joint_configuration_is_left_with_its_new_voters_and_its_learners) {
+EXHAUSTIVE_TEST("membership", 2,
+                every_joint_configuration_is_left_with_its_new_voters_and_its_learners) {
     struct raft_configuration joint = {.next_replica = 30}, expected = joint;
     for (uint64_t node = 5; node > 0; node--) {
         enum raft_suffrage suffrage = (enum raft_suffrage)draw_below(4);
@@ -39,7 +40,8 @@ EXHAUSTIVE_TEST("9", 2, every_joint_configuration_is_left_with_its_new_voters_an
     expect_configuration(&expected, &next);
 }
 
-EXHAUSTIVE_TEST("9", 2, every_member_is_kept_removed_or_promoted_without_changing_the_old_voters) {
+EXHAUSTIVE_TEST("membership", 2,
+                every_member_is_kept_removed_or_promoted_without_changing_the_old_voters) {
     enum { GONE = -1 };
     static const int fates[][3] = {/* now, wanted, in the joint configuration */
                                    {RAFT_VOTER, RAFT_VOTER, RAFT_VOTER},
@@ -66,7 +68,8 @@ EXHAUSTIVE_TEST("9", 2, every_member_is_kept_removed_or_promoted_without_changin
 
 static uint64_t match_of(const struct progress *peer) { return peer->match; }
 
-PROPERTY_TEST("9", 2, any_joint_quorum_needs_a_majority_of_the_old_voters_and_of_the_new, 3000) {
+PROPERTY_TEST("membership", 2, any_joint_quorum_needs_a_majority_of_the_old_voters_and_of_the_new,
+              3000) {
     static const char *const votes[] = {"has not replied", "has granted its vote",
                                         "has refused its vote"};
     static const char *const results[] = {"RAFT_ELECTION_OPEN", "RAFT_ELECTION_WON",
@@ -178,7 +181,7 @@ static void expect_recorded(const struct raft *raft, const struct members_log *l
     assert_model(3, count, raft->members.count);
 }
 
-PROPERTY_TEST("9", 3, recorded_configurations_follow_any_sequence_of_appends, 500) {
+PROPERTY_TEST("membership", 3, recorded_configurations_follow_any_sequence_of_appends, 500) {
     struct fixture f = member_of("1 2 3");
     struct members_log log = {.entries[1].term = 1, .in_force[1] = members("1 2 3"), .last = 1};
     uint64_t match = 1; /* the two logs are equal up to here */
@@ -197,7 +200,7 @@ PROPERTY_TEST("9", 3, recorded_configurations_follow_any_sequence_of_appends, 50
 }
 
 /* Only the result of take_appended makes the quorum follow the log. */
-EXHAUSTIVE_TEST("9", 3, quorum_follows_a_configuration_that_is_added_replaced_or_removed) {
+EXHAUSTIVE_TEST("membership", 3, quorum_follows_a_configuration_that_is_added_replaced_or_removed) {
     static const char *const texts[] = {NULL, "1 2 3-", "1 2 3 4l"};
     struct fixture f = member_of("1 2 3");
     for (uint64_t term = 2; term <= 3; term++) {
@@ -257,7 +260,7 @@ static void expect_appended_change(struct fixture *f, bool appended, const char 
     raft_free(f->raft);
 }
 
-EXHAUSTIVE_TEST("9", 1,
+EXHAUSTIVE_TEST("membership", 1,
                 every_request_for_a_change_is_appended_or_gets_the_first_error_that_applies) {
     static const char *const seconds[] = {NULL, "1 2 3 4l", "1 2 3- 4l"};
     const char *second = draw_from(seconds);
@@ -273,7 +276,8 @@ EXHAUSTIVE_TEST("9", 1,
     expect_appended_change(&f, expected == STATUS_OK, "1 2 3- 4+", 33);
 }
 
-EXHAUSTIVE_TEST("9", 1, only_a_ready_leader_leaves_a_joint_configuration_and_only_a_committed_one) {
+EXHAUSTIVE_TEST("membership", 1,
+                only_a_ready_leader_leaves_a_joint_configuration_and_only_a_committed_one) {
     struct fixture f;
     bool ready = draw_member(&f, "1 2 3- 4+");
     note("try_to_leave_joint(raft, update)");

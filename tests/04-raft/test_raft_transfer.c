@@ -11,7 +11,7 @@ static struct fixture new_leader(void) {
     return f;
 }
 
-TEST("8", 0, only_a_leader_hands_over_and_only_to_a_member) {
+TEST("leases", 0, only_a_leader_hands_over_and_only_to_a_member) {
     struct fixture f = new_leader();
     assert_status(STATUS_INVALID, hand_over(&f, 1));
     assert_status(STATUS_INVALID, hand_over(&f, 9));
@@ -21,7 +21,7 @@ TEST("8", 0, only_a_leader_hands_over_and_only_to_a_member) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_that_hands_over_takes_no_proposals) {
+TEST("leases", 0, a_leader_that_hands_over_takes_no_proposals) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, hand_over(&f, 2));
     if (fixture_propose(&f, 1) == STATUS_OK)
@@ -31,7 +31,7 @@ TEST("8", 0, a_leader_that_hands_over_takes_no_proposals) {
     fixture_free(&f);
 }
 
-TEST("8", 4, a_leader_asks_its_heir_when_their_logs_are_equal) {
+TEST("leases", 4, a_leader_asks_its_heir_when_their_logs_are_equal) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, fixture_propose(&f, 1));
     assert_status(STATUS_OK, hand_over(&f, 2));
@@ -53,7 +53,7 @@ TEST("8", 4, a_leader_asks_its_heir_when_their_logs_are_equal) {
 }
 
 /* Node 2 has the entry, and nobody else has: its client would not hear what became of it. */
-TEST("8", 4, a_leader_answers_its_clients_before_it_asks_its_heir) {
+TEST("leases", 4, a_leader_answers_its_clients_before_it_asks_its_heir) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, fixture_propose(&f, 1));
     assert_status(STATUS_OK, hand_over(&f, 2));
@@ -69,7 +69,7 @@ TEST("8", 4, a_leader_answers_its_clients_before_it_asks_its_heir) {
     fixture_free(&f);
 }
 
-TEST("8", 3, a_leader_that_asked_another_to_lead_has_no_lease_in_this_term_again) {
+TEST("leases", 3, a_leader_that_asked_another_to_lead_has_no_lease_in_this_term_again) {
     uint64_t voters[] = {1, 2, 3};
     struct raft_options options = {
         .node_id = 1, .voters = voters, .voter_count = 3, .now_ns = 1000 * MS, .leases = true};
@@ -100,7 +100,7 @@ TEST("8", 3, a_leader_that_asked_another_to_lead_has_no_lease_in_this_term_again
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_gives_its_heir_one_election_timeout) {
+TEST("leases", 0, a_leader_gives_its_heir_one_election_timeout) {
     struct fixture f = new_leader();
     uint64_t told_ns = f.now_ns;
     assert_status(STATUS_OK, hand_over(&f, 2));
@@ -117,7 +117,7 @@ TEST("8", 0, a_leader_gives_its_heir_one_election_timeout) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_that_is_elected_again_no_longer_hands_over) {
+TEST("leases", 0, a_leader_that_is_elected_again_no_longer_hands_over) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, hand_over(&f, 2));
     struct raft_message news = {
@@ -130,7 +130,7 @@ TEST("8", 0, a_leader_that_is_elected_again_no_longer_hands_over) {
     fixture_free(&f);
 }
 
-TEST("8", 0, a_leader_whose_heir_does_nothing_goes_on) {
+TEST("leases", 0, a_leader_whose_heir_does_nothing_goes_on) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, hand_over(&f, 2));
     for (int i = 0; i < 5; i++) {
@@ -157,7 +157,7 @@ TEST("8", 0, a_leader_whose_heir_does_nothing_goes_on) {
 
 /* ---- the heir ------------------------------------------------------------------------------- */
 
-TEST("8", 0, an_heir_stands_at_once_and_says_that_its_leader_wants_it) {
+TEST("leases", 0, an_heir_stands_at_once_and_says_that_its_leader_wants_it) {
     struct fixture f = fixture_new(3, 1, 0, "1", 0);
     assert_status(STATUS_OK, fixture_append(&f, 1, 1, 1, "", 0));
     fixture_clear(&f);
@@ -174,7 +174,7 @@ TEST("8", 0, an_heir_stands_at_once_and_says_that_its_leader_wants_it) {
     fixture_free(&f);
 }
 
-TEST("8", 2, only_the_new_vote_requests_of_the_target_carry_the_transfer_flag) {
+TEST("leases", 2, only_the_new_vote_requests_of_the_target_carry_the_transfer_flag) {
     struct fixture f = fixture_new(3, 1, 0, "", 0);
     assert_status(STATUS_OK, fixture_append(&f, 1, 0, 0, "", 0));
     assert_status(STATUS_OK,
@@ -185,7 +185,7 @@ TEST("8", 2, only_the_new_vote_requests_of_the_target_carry_the_transfer_flag) {
     fixture_free(&f);
 }
 
-TEST("8", 5, a_wish_that_comes_late_is_ignored) {
+TEST("leases", 5, a_wish_that_comes_late_is_ignored) {
     struct fixture f = fixture_new(3, 4, 0, "1", 0);
     assert_status(STATUS_OK, fixture_append(&f, 4, 1, 1, "", 0));
     struct raft_message wish = {.type = RAFT_MESSAGE_TIMEOUT_NOW, .from = 3, .term = 3};
@@ -196,7 +196,7 @@ TEST("8", 5, a_wish_that_comes_late_is_ignored) {
     fixture_free(&f);
 }
 
-TEST("8", 0, an_heir_that_installs_a_snapshot_does_not_stand) {
+TEST("leases", 0, an_heir_that_installs_a_snapshot_does_not_stand) {
     struct fixture f = fixture_new(3, 1, 0, "1", 0);
     struct raft_message snapshot = {
         .type = RAFT_MESSAGE_SNAPSHOT, .from = 2, .term = 1, .log_index = 5, .log_term = 1};
@@ -211,7 +211,7 @@ TEST("8", 0, an_heir_that_installs_a_snapshot_does_not_stand) {
 /* ---- the others ----------------------------------------------------------------------------- */
 
 /* Old leader and voter in one: it gives its vote, and follows. */
-TEST("8", 0, the_leader_itself_votes_for_its_heir) {
+TEST("leases", 0, the_leader_itself_votes_for_its_heir) {
     struct fixture f = new_leader();
     assert_status(STATUS_OK, hand_over(&f, 2));
     fixture_finish(&f);

@@ -23,7 +23,7 @@ static void receive_vote(struct fixture *f, uint64_t from, uint64_t term, bool g
                                                            .reject = !granted}));
 }
 
-TEST("1", 1, election_goes_as_in_the_example_of_the_lesson) {
+TEST("elections", 1, election_goes_as_in_the_example_of_the_lesson) {
     struct fixture winner = fixture_plain(3, 0, 0, "", 0), loser = fixture_plain(3, 0, 0, "", 0),
                    voter = fixture_plain(3, 0, 0, "", 0);
     fixture_time_out(&winner);
@@ -43,7 +43,7 @@ TEST("1", 1, election_goes_as_in_the_example_of_the_lesson) {
     fixture_free(&voter);
 }
 
-TEST("2", 6, vote_is_persisted_as_in_the_example_of_the_lesson) {
+TEST("persistent-state", 6, vote_is_persisted_as_in_the_example_of_the_lesson) {
     struct fixture f = fixture_plain(3, 0, 0, "", 0);
     assert_false(reply_to_vote(&f, RAFT_MESSAGE_VOTE, 2, 1)->reject);
     assert_false(f.update.hard_state_changed);
@@ -56,7 +56,7 @@ TEST("2", 6, vote_is_persisted_as_in_the_example_of_the_lesson) {
 }
 
 /* The hint is the lesson's; a follower may give a higher or a lower one. */
-TEST("3", 3, log_is_repaired_as_in_the_example_of_the_lesson) {
+TEST("replication", 3, log_is_repaired_as_in_the_example_of_the_lesson) {
     struct fixture leader = fixture_plain(3, 6, 0, "1 1 1 4 4 5 5 6 6 6", 0);
     struct fixture follower = fixture_plain(3, 6, 0, "1 1 1 2 2 2 3 3 3 3 3", 0);
     fixture_become_leader(&leader);
@@ -73,7 +73,7 @@ TEST("3", 3, log_is_repaired_as_in_the_example_of_the_lesson) {
     fixture_free(&follower);
 }
 
-TEST("4", 4, entries_are_committed_as_in_the_example_of_the_lesson) {
+TEST("commitment", 4, entries_are_committed_as_in_the_example_of_the_lesson) {
     struct fixture f = fixture_plain(5, 4, 0, "1 2", 0);
     fixture_become_leader(&f);
     fixture_persisted(&f);
@@ -88,7 +88,7 @@ TEST("4", 4, entries_are_committed_as_in_the_example_of_the_lesson) {
     fixture_free(&f);
 }
 
-TEST("5", 2, votes_are_withheld_as_in_the_example_of_the_lesson) {
+TEST("pre-vote", 2, votes_are_withheld_as_in_the_example_of_the_lesson) {
     struct fixture f = fixture_new(3, 1, 0, "", 0);
     assert_status(STATUS_OK, fixture_append(&f, 1, 0, 0, "", 0));
     f.now_ns = 1100 * MS;
@@ -123,7 +123,7 @@ static void acknowledge(struct fixture *f, uint64_t from, uint64_t round) {
                                                            .read_round = round}));
 }
 
-TEST("6", 2, reads_are_released_as_in_the_example_of_the_lesson) {
+TEST("reads", 2, reads_are_released_as_in_the_example_of_the_lesson) {
     struct fixture f = fixture_new(3, 1, 0, "1 1 1", 0);
     fixture_become_ready(&f);
     assert_status(STATUS_OK, fixture_read(&f, 7));
@@ -152,7 +152,7 @@ static void hand_over(struct fixture *from, struct fixture *to, enum raft_messag
     fixture_finish(to);
 }
 
-TEST("7", 4, snapshot_is_transferred_as_in_the_example_of_the_lesson) {
+TEST("snapshots", 4, snapshot_is_transferred_as_in_the_example_of_the_lesson) {
     struct fixture leader = fixture_new(3, 1, 0, "1 1 1 1 1", 0),
                    follower = fixture_new(3, 1, 0, "1", 0);
     fixture_become_leader(&leader); /* its no-op is entry 6, here of term 2 */
@@ -191,7 +191,7 @@ TEST("7", 4, snapshot_is_transferred_as_in_the_example_of_the_lesson) {
     fixture_free(&follower);
 }
 
-TEST("8", 1, lease_is_extended_as_in_the_example_of_the_lesson) {
+TEST("leases", 1, lease_is_extended_as_in_the_example_of_the_lesson) {
     const uint64_t voters[] = {1, 2, 3};
     struct fixture f = fixture_from(&(struct raft_options){
         .node_id = 1, .voters = voters, .voter_count = 3, .seed = 1, .leases = true});
@@ -215,7 +215,7 @@ TEST("8", 1, lease_is_extended_as_in_the_example_of_the_lesson) {
     fixture_free(&f);
 }
 
-TEST("9", 2, member_is_replaced_as_in_the_example_of_the_lesson) {
+TEST("membership", 2, member_is_replaced_as_in_the_example_of_the_lesson) {
     for (int with_2 = 0; with_2 < 2; with_2++) {
         struct fixture f = leader_of("1 2 3");
         complete(&f, "1 2 3 4l", "2");

@@ -36,7 +36,7 @@ static void assert_entry(struct fixture *f, uint64_t group, uint64_t index, uint
     buf_deinit(&out);
 }
 
-TEST("1", 4, synced_entries_and_promises_survive_a_power_loss) {
+TEST("one-log", 4, synced_entries_and_promises_survive_a_power_loss) {
     struct fixture f;
     setup(&f);
     create_group(&f, 7);
@@ -54,7 +54,7 @@ TEST("1", 4, synced_entries_and_promises_survive_a_power_loss) {
     teardown(&f);
 }
 
-TEST("1", 4, what_was_not_synced_is_not_reported_as_synced) {
+TEST("one-log", 4, what_was_not_synced_is_not_reported_as_synced) {
     struct fixture f;
     setup(&f);
     create_group(&f, 7);
@@ -68,7 +68,7 @@ TEST("1", 4, what_was_not_synced_is_not_reported_as_synced) {
     teardown(&f);
 }
 
-TEST("1", 2, an_entry_replaces_everything_from_its_index_on) {
+TEST("one-log", 2, an_entry_replaces_everything_from_its_index_on) {
     struct fixture f;
     setup(&f);
     create_group(&f, 7);
@@ -84,7 +84,7 @@ TEST("1", 2, an_entry_replaces_everything_from_its_index_on) {
     teardown(&f);
 }
 
-TEST("1", 2, an_entry_that_the_wal_rejects_replaces_nothing) {
+TEST("one-log", 2, an_entry_that_the_wal_rejects_replaces_nothing) {
     struct fixture f;
     setup(&f);
     create_group(&f, 7);
@@ -105,7 +105,7 @@ TEST("1", 2, an_entry_that_the_wal_rejects_replaces_nothing) {
     teardown(&f);
 }
 
-TEST("1", 2, what_was_replaced_does_not_come_back_after_a_restart) {
+TEST("one-log", 2, what_was_replaced_does_not_come_back_after_a_restart) {
     struct fixture f;
     setup(&f);
     create_group(&f, 7);
@@ -125,7 +125,7 @@ TEST("1", 2, what_was_replaced_does_not_come_back_after_a_restart) {
     teardown(&f);
 }
 
-TEST("1", 0, groups_share_a_log_and_do_not_mix) {
+TEST("one-log", 0, groups_share_a_log_and_do_not_mix) {
     struct fixture f;
     setup(&f);
     create_group(&f, 9);
@@ -153,7 +153,7 @@ static void append_many(struct fixture *f, uint64_t group, uint64_t first, uint6
     assert_ok(log_store_sync_blocking(f->store, &f->error), &f->error);
 }
 
-TEST("1", 1, a_groups_purpose_is_known_after_its_first_records_are_gone) {
+TEST("one-log", 1, a_groups_purpose_is_known_after_its_first_records_are_gone) {
     struct fixture f;
     setup(&f);
     struct group_state state = group_state_at_birth(7, 1, (uint64_t[]){1}, 1);
@@ -169,7 +169,7 @@ TEST("1", 1, a_groups_purpose_is_known_after_its_first_records_are_gone) {
     teardown(&f);
 }
 
-TEST("1", 3, compaction_frees_disk_only_below_every_groups_log_start) {
+TEST("one-log", 3, compaction_frees_disk_only_below_every_groups_log_start) {
     struct fixture f;
     setup(&f);
     create_group(&f, 1);
@@ -190,7 +190,7 @@ TEST("1", 3, compaction_frees_disk_only_below_every_groups_log_start) {
 }
 
 /* Against the simplest model: the first and the last entry that each group must still have. */
-RANDOM_TEST("1", 3, groups_compacted_in_any_order_keep_what_they_hold) {
+RANDOM_TEST("one-log", 3, groups_compacted_in_any_order_keep_what_they_hold) {
     enum { GROUP_COUNT = 12, ROUNDS = 600 };
     struct fixture f;
     struct prng prng;
@@ -239,7 +239,7 @@ static void on_last_sync(void *arg, uint64_t synced) {
     env_stop(f->machine);
 }
 
-TEST("1", 3, power_lost_before_a_compaction_is_synced_costs_no_entry) {
+TEST("one-log", 3, power_lost_before_a_compaction_is_synced_costs_no_entry) {
     struct fixture f;
     setup(&f);
     create_group(&f, 1);
@@ -258,7 +258,7 @@ TEST("1", 3, power_lost_before_a_compaction_is_synced_costs_no_entry) {
     teardown(&f);
 }
 
-TEST("1", 1, what_compaction_keeps_is_there_after_a_restart) {
+TEST("one-log", 1, what_compaction_keeps_is_there_after_a_restart) {
     struct fixture f;
     setup(&f);
     create_group(&f, 1);
@@ -301,7 +301,7 @@ static void assert_large(struct fixture *f, uint64_t index, uint64_t term) {
     assert_entry(f, 1, index, term, payload);
 }
 
-TEST("1", 3, a_log_start_may_lie_anywhere_in_a_segment) {
+TEST("one-log", 3, a_log_start_may_lie_anywhere_in_a_segment) {
     for (uint64_t start = 20; start < 26; start++) {
         struct fixture f;
         setup(&f);
@@ -318,7 +318,7 @@ TEST("1", 3, a_log_start_may_lie_anywhere_in_a_segment) {
     }
 }
 
-TEST("1", 2, replaced_entries_at_the_head_of_the_first_segment_kept_do_no_harm) {
+TEST("one-log", 2, replaced_entries_at_the_head_of_the_first_segment_kept_do_no_harm) {
     for (uint64_t last = 30; last < 33; last++) {
         struct fixture f;
         setup(&f);
@@ -336,7 +336,7 @@ TEST("1", 2, replaced_entries_at_the_head_of_the_first_segment_kept_do_no_harm) 
 }
 
 /* Seed 3164 of the simulator. It is another group's compaction that drops the older segments. */
-TEST("1", 0, entries_may_be_replaced_down_to_a_log_start_that_was_stated_before) {
+TEST("one-log", 0, entries_may_be_replaced_down_to_a_log_start_that_was_stated_before) {
     for (uint64_t last = 30; last < 36; last++) {
         struct fixture f;
         setup(&f);
@@ -354,7 +354,7 @@ TEST("1", 0, entries_may_be_replaced_down_to_a_log_start_that_was_stated_before)
     }
 }
 
-TEST("1", 2, a_snapshot_below_replaced_entries_is_the_log_start_after_a_restart) {
+TEST("one-log", 2, a_snapshot_below_replaced_entries_is_the_log_start_after_a_restart) {
     for (uint64_t last = 30; last < 33; last++) {
         struct fixture f;
         setup(&f);
@@ -373,7 +373,7 @@ TEST("1", 2, a_snapshot_below_replaced_entries_is_the_log_start_after_a_restart)
     }
 }
 
-TEST("1", 0, an_installed_snapshot_empties_the_log_and_is_remembered) {
+TEST("one-log", 0, an_installed_snapshot_empties_the_log_and_is_remembered) {
     struct fixture f;
     setup(&f);
     create_group(&f, 1);
@@ -394,7 +394,7 @@ TEST("1", 0, an_installed_snapshot_empties_the_log_and_is_remembered) {
     teardown(&f);
 }
 
-TEST("1", 1, the_states_of_all_groups_may_be_larger_than_a_segment) {
+TEST("one-log", 1, the_states_of_all_groups_may_be_larger_than_a_segment) {
     enum { GROUPS = 40, ENTRIES = 300 };
     static char text[1000];
     struct fixture f;
@@ -415,7 +415,7 @@ TEST("1", 1, the_states_of_all_groups_may_be_larger_than_a_segment) {
     teardown(&f);
 }
 
-TEST("1", 0, an_entry_keeps_its_type_and_size_across_a_restart) {
+TEST("one-log", 0, an_entry_keeps_its_type_and_size_across_a_restart) {
     struct fixture f;
     uint64_t position;
     size_t count;
@@ -434,7 +434,7 @@ TEST("1", 0, an_entry_keeps_its_type_and_size_across_a_restart) {
     teardown(&f);
 }
 
-TEST("1", 0, compaction_exactly_up_to_a_snapshot_forgets_the_snapshot) {
+TEST("one-log", 0, compaction_exactly_up_to_a_snapshot_forgets_the_snapshot) {
     struct fixture f;
     setup(&f);
     create_group(&f, 1);
@@ -451,7 +451,7 @@ TEST("1", 0, compaction_exactly_up_to_a_snapshot_forgets_the_snapshot) {
     teardown(&f);
 }
 
-TEST("1", 0, compaction_keeps_the_members_that_a_discarded_entry_has_set) {
+TEST("one-log", 0, compaction_keeps_the_members_that_a_discarded_entry_has_set) {
     struct fixture f;
     struct buf payload = BUF_INIT;
     struct raft_entry entry = {.term = 1, .type = RAFT_ENTRY_CONFIGURATION};
@@ -472,7 +472,7 @@ TEST("1", 0, compaction_keeps_the_members_that_a_discarded_entry_has_set) {
 }
 
 /* In one of the rounds the first segment kept begins with entry start + 2. */
-TEST("1", 2, an_entry_exactly_at_a_guessed_log_start_moves_the_guess) {
+TEST("one-log", 2, an_entry_exactly_at_a_guessed_log_start_moves_the_guess) {
     for (uint64_t start = 20; start < 24; start++) {
         struct fixture f;
         setup(&f);

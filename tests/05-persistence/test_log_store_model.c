@@ -116,7 +116,7 @@ static void check_with_payloads(struct fixture *f, const struct group_model *mod
         check_payload(f, model->id, model->start + 1 + i, &model->entries[i]);
 }
 
-RANDOM_TEST("1", 2, the_worked_trace_and_its_replay_end_as_the_lesson_shows) {
+RANDOM_TEST("one-log", 2, the_worked_trace_and_its_replay_end_as_the_lesson_shows) {
     struct group_model seven = {.id = 7, .term = 1}, nine = {.id = 9, .term = 1};
     struct fixture f;
     setup(&f);
@@ -158,7 +158,7 @@ static void operate(struct fixture *f, struct group_model *model) {
     }
 }
 
-PROPERTY_TEST("1", 2, every_group_keeps_its_entries_through_compactions_and_restarts, 60) {
+PROPERTY_TEST("one-log", 2, every_group_keeps_its_entries_through_compactions_and_restarts, 60) {
     struct group_model models[GROUPS] = {{.id = 7}, {.id = 9}, {.id = (UINT64_C(1) << 32) + 7}};
     size_t groups = 1 + draw_below(GROUPS);
     struct fixture f;

@@ -11,7 +11,7 @@ static void save_the_example(void) {
     assert_ok(save(), &error);
 }
 
-TEST("0.1", 2, a_saved_vote_survives_a_power_failure) {
+TEST("one-group.1", 2, a_saved_vote_survives_a_power_failure) {
     start_empty();
     request_vote(2, 1);
     assert_ok(save(), &error);
@@ -19,7 +19,7 @@ TEST("0.1", 2, a_saved_vote_survives_a_power_failure) {
     tear_down();
 }
 
-TEST("0.1", 2, a_new_term_is_saved_before_its_entries) {
+TEST("one-group.1", 2, a_new_term_is_saved_before_its_entries) {
     start_empty();
     append(3, 1, "-a", 0);
     assert_ok(save(), &error);
@@ -27,7 +27,7 @@ TEST("0.1", 2, a_new_term_is_saved_before_its_entries) {
     tear_down();
 }
 
-TEST("0.1", 2, only_what_an_update_changes_is_saved) {
+TEST("one-group.1", 2, only_what_an_update_changes_is_saved) {
     start_empty();
     append(1, 1, "a", 0);
     assert_ok(save(), &error);
@@ -39,7 +39,7 @@ TEST("0.1", 2, only_what_an_update_changes_is_saved) {
     tear_down();
 }
 
-TEST("0.1", 0, one_sync_covers_a_whole_update) {
+TEST("one-group.1", 0, one_sync_covers_a_whole_update) {
     start_empty();
     request_vote(2, 1);
     assert_ok(save(), &error);
@@ -51,7 +51,7 @@ TEST("0.1", 0, one_sync_covers_a_whole_update) {
     tear_down();
 }
 
-TEST("0.1", 1, save_returns_the_error_of_a_failed_sync) {
+TEST("one-group.1", 1, save_returns_the_error_of_a_failed_sync) {
     start_empty();
     request_vote(2, 1);
     assert_ok(save(), &error);
@@ -73,7 +73,7 @@ static void fill_the_segment(void) {
     } while (room - used >= used + WAL_BATCH_HEADER_BYTES);
 }
 
-EXHAUSTIVE_TEST("0.1", 1, save_returns_the_error_of_a_failed_append) {
+EXHAUSTIVE_TEST("one-group.1", 1, save_returns_the_error_of_a_failed_append) {
     start_empty();
     request_vote(2, 1);
     assert_ok(save(), &error);
@@ -87,7 +87,7 @@ EXHAUSTIVE_TEST("0.1", 1, save_returns_the_error_of_a_failed_append) {
     tear_down();
 }
 
-TEST("0.2", 2, replay_keeps_the_last_hard_state) {
+TEST("one-group.2", 2, replay_keeps_the_last_hard_state) {
     start_empty();
     append(1, 1, "a", 0);
     assert_ok(save(), &error);
@@ -97,14 +97,14 @@ TEST("0.2", 2, replay_keeps_the_last_hard_state) {
     tear_down();
 }
 
-TEST("0.2", 3, replay_goes_as_in_the_example_of_the_lesson) {
+TEST("one-group.2", 3, replay_goes_as_in_the_example_of_the_lesson) {
     start_empty();
     save_the_example();
     assert_replay_finds(3, "[term 2 vote 0][1: term 1 a][2: term 2 d]");
     tear_down();
 }
 
-TEST("0.2", 3, an_empty_entry_replaces_an_old_payload) {
+TEST("one-group.2", 3, an_empty_entry_replaces_an_old_payload) {
     set_up();
     assert_ok(replay_entry(1, 1, "a"), &error);
     assert_ok(replay_entry(1, 2, "-"), &error);
@@ -112,7 +112,7 @@ TEST("0.2", 3, an_empty_entry_replaces_an_old_payload) {
     tear_down();
 }
 
-TEST("0.2", 2, replay_recovers_a_long_log) {
+TEST("one-group.2", 2, replay_recovers_a_long_log) {
     set_up();
     for (uint64_t index = 1; index <= ENTRIES_MAX; index++)
         assert_ok(replay_entry(index, index, "a"), &error);
@@ -124,7 +124,7 @@ TEST("0.2", 2, replay_recovers_a_long_log) {
     tear_down();
 }
 
-TEST("0.2", 0, replay_rejects_a_gap_in_the_log) {
+TEST("one-group.2", 0, replay_rejects_a_gap_in_the_log) {
     set_up();
     for (uint64_t next = 1; next <= 3; next++) {
         assert_holds(0, replay_entry(next + 1, 1, "b") == STATUS_CORRUPT,
@@ -134,7 +134,7 @@ TEST("0.2", 0, replay_rejects_a_gap_in_the_log) {
     tear_down();
 }
 
-TEST("0.2", 0, replay_rejects_a_malformed_record) {
+TEST("one-group.2", 0, replay_rejects_a_malformed_record) {
     set_up();
     for (uint8_t type = RECORD_HARD_STATE; type <= RECORD_ENTRY + 1; type++)
         assert_status(STATUS_CORRUPT,
@@ -143,7 +143,7 @@ TEST("0.2", 0, replay_rejects_a_malformed_record) {
     tear_down();
 }
 
-TEST("0.3", 2, a_restarted_node_has_its_term_vote_and_log) {
+TEST("one-group.3", 2, a_restarted_node_has_its_term_vote_and_log) {
     start_empty();
     save_the_example();
     request_vote(3, 4);
@@ -154,7 +154,7 @@ TEST("0.3", 2, a_restarted_node_has_its_term_vote_and_log) {
     tear_down();
 }
 
-TEST("0.3", 2, a_node_with_an_empty_log_keeps_its_vote) {
+TEST("one-group.3", 2, a_node_with_an_empty_log_keeps_its_vote) {
     set_up();
     restart();
     request_vote(2, 1);
@@ -175,15 +175,15 @@ static enum status open_with_only_entry(uint64_t index) {
     return status;
 }
 
-TEST("0.3", 0, open_fails_if_the_wal_is_corrupt) {
+TEST("one-group.3", 0, open_fails_if_the_wal_is_corrupt) {
     assert_holds(0, open_with_only_entry(2) == STATUS_CORRUPT, "wal_open's error was not returned");
 }
 
-TEST("0.3", 0, open_fails_if_the_core_rejects_the_state) {
+TEST("one-group.3", 0, open_fails_if_the_core_rejects_the_state) {
     assert_holds(0, open_with_only_entry(1) == STATUS_INVALID, "raft_new's error was not returned");
 }
 
-TEST("0.4", 1, a_vote_is_synced_before_it_is_sent) {
+TEST("one-group.4", 1, a_vote_is_synced_before_it_is_sent) {
     start_empty();
     request_vote(2, 1);
     run_until_idle();
@@ -191,7 +191,7 @@ TEST("0.4", 1, a_vote_is_synced_before_it_is_sent) {
     tear_down();
 }
 
-TEST("0.4", 4, only_committed_entries_are_applied) {
+TEST("one-group.4", 4, only_committed_entries_are_applied) {
     start_empty();
     append(1, 1, "-ab", 2);
     run_until_idle();
@@ -202,7 +202,7 @@ TEST("0.4", 4, only_committed_entries_are_applied) {
     tear_down();
 }
 
-TEST("0.4", 0, an_entry_of_an_older_term_is_reported_with_that_term) {
+TEST("one-group.4", 0, an_entry_of_an_older_term_is_reported_with_that_term) {
     start_empty();
     append(1, 1, "a", 0);
     request_vote(3, 2);
@@ -211,7 +211,7 @@ TEST("0.4", 0, an_entry_of_an_older_term_is_reported_with_that_term) {
     tear_down();
 }
 
-TEST("0.4", 1, nothing_is_acknowledged_after_a_failed_sync) {
+TEST("one-group.4", 1, nothing_is_acknowledged_after_a_failed_sync) {
     start_empty();
     append(1, 1, "a", 0);
     fail_next(FAULT_SYNC_ERROR);
@@ -222,7 +222,7 @@ TEST("0.4", 1, nothing_is_acknowledged_after_a_failed_sync) {
     tear_down();
 }
 
-TEST("0.4", 4, a_restarted_leader_commits_and_applies_its_old_entries) {
+TEST("one-group.4", 4, a_restarted_leader_commits_and_applies_its_old_entries) {
     start_empty();
     append(1, 1, "ab", 2);
     run_until_idle();
@@ -254,7 +254,7 @@ static void assert_restart_loses_nothing(void) {
     assert_text(2, "the restarted core", before.chars, describe_core());
 }
 
-PROPERTY_TEST("0.4", 2, any_history_survives_power_failures, 150) {
+PROPERTY_TEST("one-group.4", 2, any_history_survives_power_failures, 150) {
     start_empty();
     for (size_t i = 0; draw_more(i, 16); i++) {
         size_t choice = draw_below(6);

@@ -28,7 +28,7 @@ static void assert_many(struct cluster_node *node, int first, int last) {
     }
 }
 
-TEST("3", 0, an_entry_is_applied_on_every_node) {
+TEST("applying", 0, an_entry_is_applied_on_every_node) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "v");
@@ -38,7 +38,7 @@ TEST("3", 0, an_entry_is_applied_on_every_node) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 0, a_single_node_commits_by_itself) {
+TEST("applying", 0, a_single_node_commits_by_itself) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 1);
     put(&cluster, "k", "v");
@@ -46,7 +46,7 @@ TEST("3", 0, a_single_node_commits_by_itself) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 1, what_was_acknowledged_survives_a_power_loss_of_all_nodes) {
+TEST("applying", 1, what_was_acknowledged_survives_a_power_loss_of_all_nodes) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put_many(&cluster, 1, 50);
@@ -62,7 +62,7 @@ TEST("3", 1, what_was_acknowledged_survives_a_power_loss_of_all_nodes) {
 }
 
 /* The engine is in memory: after the power loss all entries are to be applied again. */
-TEST("3", 0, a_node_leads_only_when_everything_acknowledged_before_is_applied) {
+TEST("applying", 0, a_node_leads_only_when_everything_acknowledged_before_is_applied) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 1);
     put_many(&cluster, 1, 50);
@@ -73,7 +73,7 @@ TEST("3", 0, a_node_leads_only_when_everything_acknowledged_before_is_applied) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 0, the_cluster_goes_on_without_its_leader) {
+TEST("applying", 0, the_cluster_goes_on_without_its_leader) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put_many(&cluster, 1, 10);
@@ -103,7 +103,7 @@ static bool leader_compacted(void *arg) {
     return replica_raft_status(leader->replica).first_index > wanted->index;
 }
 
-TEST("4", 4, a_follower_that_the_log_no_longer_reaches_gets_a_snapshot) {
+TEST("snapshots", 4, a_follower_that_the_log_no_longer_reaches_gets_a_snapshot) {
     struct replica_cluster cluster = {.flush_log_bytes = 64 * 1024, .keep_log_bytes = 1};
     replica_cluster_start(&cluster, 3);
     put_many(&cluster, 1, 5);
@@ -127,7 +127,7 @@ TEST("4", 4, a_follower_that_the_log_no_longer_reaches_gets_a_snapshot) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("4", 4, a_key_deleted_while_a_follower_was_away_is_gone_after_its_snapshot) {
+TEST("snapshots", 4, a_key_deleted_while_a_follower_was_away_is_gone_after_its_snapshot) {
     struct replica_cluster cluster = {.flush_log_bytes = 64 * 1024, .keep_log_bytes = 1};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "deleted", "old");
@@ -146,7 +146,7 @@ TEST("4", 4, a_key_deleted_while_a_follower_was_away_is_gone_after_its_snapshot)
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 3, a_log_is_compacted_only_below_what_the_engine_has_flushed) {
+TEST("applying", 3, a_log_is_compacted_only_below_what_the_engine_has_flushed) {
     struct replica_cluster cluster = {.flush_log_bytes = 64 * 1024, .keep_log_bytes = 1};
     replica_cluster_start(&cluster, 1);
     put_many(&cluster, 1, 600);
@@ -193,7 +193,7 @@ static enum status ask_barrier(struct replica_cluster *cluster, struct cluster_n
     return outcome.status;
 }
 
-TEST("3", 0, only_a_leader_lets_reads_proceed) {
+TEST("applying", 0, only_a_leader_lets_reads_proceed) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "v");
@@ -203,7 +203,7 @@ TEST("3", 0, only_a_leader_lets_reads_proceed) {
 }
 
 /* While its lease lasts nobody else leads, so its answers are right. */
-TEST("3", 0, a_leader_cut_off_answers_no_read_once_another_one_leads) {
+TEST("applying", 0, a_leader_cut_off_answers_no_read_once_another_one_leads) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "v");
@@ -224,7 +224,7 @@ static void propose(struct cluster_node *node, struct outcome *outcome, struct w
     replicator->ops->propose(replicator, &outcome->proposal);
 }
 
-TEST("3", 0, a_proposal_of_a_leader_cut_off_has_an_unknown_outcome) {
+TEST("applying", 0, a_proposal_of_a_leader_cut_off_has_an_unknown_outcome) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "v");
@@ -247,7 +247,7 @@ TEST("3", 0, a_proposal_of_a_leader_cut_off_has_an_unknown_outcome) {
 
 static bool has_died(void *node) { return env_fault_died(((struct cluster_node *)node)->env); }
 
-TEST("3", 1, a_follower_acknowledges_nothing_that_its_disk_has_not_taken) {
+TEST("applying", 1, a_follower_acknowledges_nothing_that_its_disk_has_not_taken) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "old");
@@ -298,7 +298,7 @@ static void ask_behind_the_first(struct proposal *proposal, enum status status, 
     replicator->ops->read_barrier(replicator, &late->read.barrier);
 }
 
-TEST("3", 0, a_read_waits_until_what_was_committed_before_it_is_applied) {
+TEST("applying", 0, a_read_waits_until_what_was_committed_before_it_is_applied) {
     struct replica_cluster cluster = {0};
     struct late_read late = {0};
     struct write_batch batch;
@@ -334,7 +334,7 @@ static void say_to_all(struct replica_cluster *cluster, struct raft_message mess
     }
 }
 
-TEST("3", 0, a_term_that_nobody_can_have_reached_does_not_end_all_elections) {
+TEST("applying", 0, a_term_that_nobody_can_have_reached_does_not_end_all_elections) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "before");
@@ -354,7 +354,7 @@ static void count_line(void *arg, struct slice line) {
     ++*(int *)arg;
 }
 
-TEST("3", 0, a_flood_of_absurd_messages_is_one_line_in_the_log) {
+TEST("applying", 0, a_flood_of_absurd_messages_is_one_line_in_the_log) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 1);
     replica_cluster_leader(&cluster);
@@ -374,7 +374,7 @@ TEST("3", 0, a_flood_of_absurd_messages_is_one_line_in_the_log) {
 static void note_done(void *arg) { *(bool *)arg = true; }
 static bool is_set(void *arg) { return *(bool *)arg; }
 
-TEST("3", 0, a_node_that_is_about_to_stop_lets_another_one_lead_first) {
+TEST("applying", 0, a_node_that_is_about_to_stop_lets_another_one_lead_first) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     put(&cluster, "k", "v");
@@ -403,7 +403,7 @@ static bool has_noticed_or_is_deposed(void *arg) {
            replica_raft_status(leader->replica).role != RAFT_LEADER;
 }
 
-TEST("3", 0, a_leadership_is_not_handed_to_a_node_that_is_gone) {
+TEST("applying", 0, a_leadership_is_not_handed_to_a_node_that_is_gone) {
     struct replica_cluster cluster = {0};
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
     struct cluster_node *old;
@@ -425,7 +425,7 @@ TEST("3", 0, a_leadership_is_not_handed_to_a_node_that_is_gone) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 0, a_leadership_is_handed_to_the_follower_that_has_most) {
+TEST("applying", 0, a_leadership_is_handed_to_the_follower_that_has_most) {
     struct replica_cluster cluster = {0};
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
     struct cluster_node *old;
@@ -446,7 +446,7 @@ TEST("3", 0, a_leadership_is_handed_to_the_follower_that_has_most) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 0, a_node_that_nobody_can_follow_stops_all_the_same) {
+TEST("applying", 0, a_node_that_nobody_can_follow_stops_all_the_same) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 1);
     struct cluster_node *alone = replica_cluster_leader(&cluster);

@@ -82,7 +82,7 @@ static void commit_entries(size_t count, size_t size_bytes) {
     mem_free(proposals);
 }
 
-TEST("3", 0, a_turn_stops_applying_when_its_batch_is_over_the_byte_limit) {
+TEST("applying", 0, a_turn_stops_applying_when_its_batch_is_over_the_byte_limit) {
     open_group();
     commit_entries(4, 200000);
     if (batch_entries_max > 1)
@@ -91,7 +91,7 @@ TEST("3", 0, a_turn_stops_applying_when_its_batch_is_over_the_byte_limit) {
     bench_close(&bench);
 }
 
-TEST("3", 0, a_turn_applies_no_more_entries_than_its_limit) {
+TEST("applying", 0, a_turn_applies_no_more_entries_than_its_limit) {
     open_group();
     commit_entries(1100, 1);
     if (batch_entries_max > 1024)
@@ -110,7 +110,7 @@ static void propose(struct replica *to, void (*done)(struct proposal *, enum sta
     replica_replicator(to)->ops->propose(replica_replicator(to), proposal);
 }
 
-TEST("3", 0, all_groups_share_the_limit_of_a_turn) {
+TEST("applying", 0, all_groups_share_the_limit_of_a_turn) {
     struct replica *other;
     open_group();
     add_group(2, &other);
@@ -136,7 +136,7 @@ static void propose_again(struct proposal *proposal, enum status status, uint64_
     if (++answered == 1) propose(replica, propose_again);
 }
 
-TEST("3", 0, a_callback_may_free_its_proposal_and_propose_again) {
+TEST("applying", 0, a_callback_may_free_its_proposal_and_propose_again) {
     open_group();
     propose(replica, propose_again);
     bench_until(&bench, all_applied, replica);
@@ -144,7 +144,7 @@ TEST("3", 0, a_callback_may_free_its_proposal_and_propose_again) {
     bench_close(&bench);
 }
 
-TEST("3", 0, answered_proposals_no_longer_count_against_the_quota) {
+TEST("applying", 0, answered_proposals_no_longer_count_against_the_quota) {
     open_group();
     commit_entries(2, 100);
     if (replica->proposal_bytes != 0 || bench.set->proposal_bytes != 0)
@@ -160,7 +160,7 @@ static void on_read(struct read_barrier *barrier, enum status status) {
     if (++*(int *)barrier->arg > 1) fail_msg("A read was released twice.");
 }
 
-TEST("3", 0, each_waiting_read_is_released_once_when_its_index_is_applied) {
+TEST("applying", 0, each_waiting_read_is_released_once_when_its_index_is_applied) {
     struct read_barrier reads[4];
     int released[ARRAY_LEN(reads)] = {0};
     open_group();
@@ -181,7 +181,7 @@ TEST("3", 0, each_waiting_read_is_released_once_when_its_index_is_applied) {
     bench_close(&bench);
 }
 
-TEST("3", 0, a_read_waits_for_an_entry_that_is_committed_but_not_applied) {
+TEST("applying", 0, a_read_waits_for_an_entry_that_is_committed_but_not_applied) {
     int released = 0;
     struct read_barrier read = {.done = on_read, .arg = &released, .index = 2};
     open_group();
@@ -201,7 +201,7 @@ static enum status refuse_write(struct engine *engine, const struct write_batch 
     return STATUS_IO;
 }
 
-TEST("3", 0, a_group_with_nothing_to_apply_writes_nothing) {
+TEST("applying", 0, a_group_with_nothing_to_apply_writes_nothing) {
     static struct engine_ops read_only;
     int released = 0;
     struct read_barrier read = {.done = on_read, .arg = &released, .index = 1};
@@ -229,7 +229,7 @@ static void read_again(struct read_barrier *barrier, enum status status) {
     mem_free(barrier);
 }
 
-TEST("3", 0, a_callback_may_free_its_read_and_add_another) {
+TEST("applying", 0, a_callback_may_free_its_read_and_add_another) {
     open_group();
     add_read(read_again, 1);
     add_read(read_again, 1);
@@ -252,7 +252,7 @@ static bool flush_engine(void) {
     return log_store_group(bench.log, 1)->log_start_index > 0;
 }
 
-TEST("3", 0, a_flush_compacts_the_log_store_and_the_log_of_the_core) {
+TEST("applying", 0, a_flush_compacts_the_log_store_and_the_log_of_the_core) {
     open_group();
     if (!flush_engine())
         fail_msg("The engine has flushed entry 1, but the log store still has it.");
@@ -269,7 +269,7 @@ static void stage_snapshot(uint64_t index, char path[STAGED_PATH_MAX]) {
     file_close(file);
 }
 
-TEST("3", 0, a_flush_removes_the_snapshot_files_that_it_covers) {
+TEST("applying", 0, a_flush_removes_the_snapshot_files_that_it_covers) {
     char path[STAGED_PATH_MAX];
     open_group();
     stage_snapshot(1, path);
@@ -289,7 +289,7 @@ static enum status flushed_first_entry(struct engine *engine, struct slice key, 
     return STATUS_OK;
 }
 
-TEST("3", 3, what_was_applied_during_a_flush_is_not_flushed) {
+TEST("applying", 3, what_was_applied_during_a_flush_is_not_flushed) {
     static struct engine_ops slow;
     char path[STAGED_PATH_MAX];
     open_group();
@@ -308,7 +308,7 @@ TEST("3", 3, what_was_applied_during_a_flush_is_not_flushed) {
     bench_close(&bench);
 }
 
-TEST("3", 0, a_log_is_not_compacted_while_a_snapshot_is_being_installed) {
+TEST("applying", 0, a_log_is_not_compacted_while_a_snapshot_is_being_installed) {
     open_group();
     replica->installing = true;
     if (flush_engine()) fail_msg("The log was compacted while a snapshot was being installed.");
@@ -321,7 +321,7 @@ static enum status fail_to_read(struct engine *engine, struct slice key, struct 
     return error_set(error, STATUS_IO, "injected read error");
 }
 
-TEST("3", 0, a_node_stops_if_it_cannot_read_the_flushed_applied_index) {
+TEST("applying", 0, a_node_stops_if_it_cannot_read_the_flushed_applied_index) {
     static struct engine_ops failing;
     open_group();
     failing = *bench.engine->ops;

@@ -84,7 +84,7 @@ static bool two_ended(void *arg) {
     return ended >= 2;
 }
 
-TEST("3", 0, an_entry_of_one_group_does_not_bother_the_others) {
+TEST("applying", 0, an_entry_of_one_group_does_not_bother_the_others) {
     static struct crowd crowd;
     struct proposal proposal;
     enum status status = STATUS_IO;
@@ -100,7 +100,7 @@ TEST("3", 0, an_entry_of_one_group_does_not_bother_the_others) {
     bench_close(&crowd.bench);
 }
 
-TEST("3", 0, proposals_under_way_are_limited_over_all_groups) {
+TEST("applying", 0, proposals_under_way_are_limited_over_all_groups) {
     static struct crowd crowd;
     static const uint8_t payload[800] = {1};
     struct proposal first, second;

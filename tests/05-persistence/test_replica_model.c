@@ -196,7 +196,7 @@ static void expect_completion(struct persist_ticket *ticket, uint64_t position, 
     ticket->message_count = messages;
 }
 
-RANDOM_TEST("2", 1, the_completions_of_the_worked_trace_run_as_the_lesson_shows) {
+RANDOM_TEST("durability", 1, the_completions_of_the_worked_trace_run_as_the_lesson_shows) {
     open_node();
     struct group *seven = add_group(7, 0), *nine = add_group(9, 3), *three = add_group(3, 7);
     struct replica_set *set = node.bench.set;
@@ -294,7 +294,8 @@ static size_t check_sync(const struct completion *pending, size_t count, uint64_
     return ready;
 }
 
-PROPERTY_TEST("2", 1, every_update_is_logged_and_completes_with_the_sync_that_covers_it, 80) {
+PROPERTY_TEST("durability", 1, every_update_is_logged_and_completes_with_the_sync_that_covers_it,
+              80) {
     struct completion pending[OPERATIONS];
     size_t first = 0, count = 0;
     open_node();
@@ -422,7 +423,7 @@ static void check_log_start(const struct group *group) {
     assert_model(3, group->flushed + 1, replica_raft_status(group->replica).first_index);
 }
 
-RANDOM_TEST("3", 3, the_worked_trace_of_one_group_ends_as_the_lesson_shows) {
+RANDOM_TEST("applying", 3, the_worked_trace_of_one_group_ends_as_the_lesson_shows) {
     open_node();
     struct group *group = add_group(1, 0);
     receive_entries(group, 4, 5);
@@ -482,7 +483,7 @@ static void draw_entries(struct group *group) {
     commit(group, group->last - draw_u64(0, group->last - group->commit));
 }
 
-PROPERTY_TEST("3", 2, exactly_the_allowed_entries_are_applied_and_compacted, 50) {
+PROPERTY_TEST("applying", 2, exactly_the_allowed_entries_are_applied_and_compacted, 50) {
     static struct engine_ops engine_ops;
     struct client clients[OPERATIONS];
     size_t client_count = 0;

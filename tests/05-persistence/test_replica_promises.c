@@ -91,7 +91,7 @@ static bool voted(void *arg) {
     return witness->count > 0;
 }
 
-TEST("2", 1, a_vote_leaves_when_it_is_durable) {
+TEST("durability", 1, a_vote_leaves_when_it_is_durable) {
     struct witness witness = {.awaited = RAFT_MESSAGE_VOTE_REPLY};
     witness_open(&witness, 1);
     bench_until(&witness.bench, voted, &witness);
@@ -136,7 +136,7 @@ static void append_entry(struct witness *witness, uint64_t term, uint64_t index,
             payload);
 }
 
-TEST("2", 0, entries_are_in_the_log_at_the_end_of_their_turn) {
+TEST("durability", 0, entries_are_in_the_log_at_the_end_of_their_turn) {
     struct witness witness = {0};
     witness_open(&witness, 1);
     append(&witness, 1);
@@ -150,7 +150,7 @@ TEST("2", 0, entries_are_in_the_log_at_the_end_of_their_turn) {
 
 static bool acknowledged(void *arg) { return ((struct witness *)arg)->seen.match_index == 1; }
 
-TEST("2", 1, an_entry_is_acknowledged_when_it_is_durable) {
+TEST("durability", 1, an_entry_is_acknowledged_when_it_is_durable) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     witness_open(&witness, 1);
     append(&witness, 1);
@@ -161,7 +161,7 @@ TEST("2", 1, an_entry_is_acknowledged_when_it_is_durable) {
     bench_close(&witness.bench);
 }
 
-TEST("2", 1, an_acknowledgement_waits_for_the_last_record_of_its_update) {
+TEST("durability", 1, an_acknowledgement_waits_for_the_last_record_of_its_update) {
     const struct slice payloads[] = {SLICE_LITERAL("stone"), SLICE_EMPTY, SLICE_LITERAL("slate")};
     struct witness witness = {0};
     struct buf logged = BUF_INIT;
@@ -209,7 +209,8 @@ static enum status check_prefix(void *arg, uint64_t position, uint8_t type, stru
     return STATUS_OK;
 }
 
-TEST("2", 0, a_crash_after_any_record_leaves_no_entry_of_a_later_term_than_the_hard_state) {
+TEST("durability", 0,
+     a_crash_after_any_record_leaves_no_entry_of_a_later_term_than_the_hard_state) {
     struct witness witness = {0};
     struct wal *wal;
     struct error error;
@@ -228,7 +229,7 @@ TEST("2", 0, a_crash_after_any_record_leaves_no_entry_of_a_later_term_than_the_h
     env_uv_free(env);
 }
 
-TEST("2", 0, a_completion_sends_all_its_messages) {
+TEST("durability", 0, a_completion_sends_all_its_messages) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     witness_open(&witness, 1);
     append_entry(&witness, 1, 1, 1, SLICE_LITERAL("stone"));
@@ -245,7 +246,7 @@ static uint64_t syncs(const struct witness *witness) {
     return metrics_counter(witness->bench.metrics, "cairn_wal_syncs_total", "Syncs.")->value;
 }
 
-TEST("2", 0, entries_of_many_groups_that_came_in_one_turn_share_a_sync) {
+TEST("durability", 0, entries_of_many_groups_that_came_in_one_turn_share_a_sync) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     struct error error;
     witness_open(&witness, 50);
@@ -259,7 +260,7 @@ TEST("2", 0, entries_of_many_groups_that_came_in_one_turn_share_a_sync) {
 }
 
 /* The test reports the syncs itself, because it cannot choose where a real one ends. */
-TEST("2", 1, a_record_that_begins_at_the_synced_position_is_not_durable) {
+TEST("durability", 1, a_record_that_begins_at_the_synced_position_is_not_durable) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     witness_open(&witness, 1);
     struct replica_set *set = witness.bench.set;
@@ -278,7 +279,7 @@ TEST("2", 1, a_record_that_begins_at_the_synced_position_is_not_durable) {
     bench_close(&witness.bench);
 }
 
-TEST("2", 1, a_failed_append_stops_the_node_and_is_never_acknowledged) {
+TEST("durability", 1, a_failed_append_stops_the_node_and_is_never_acknowledged) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     witness_open(&witness, 1);
     struct raft_entry entry = {.term = 1, .type = RAFT_ENTRY_NORMAL, .size_bytes = WAL_PAYLOAD_MAX};
@@ -305,7 +306,7 @@ TEST("2", 1, a_failed_append_stops_the_node_and_is_never_acknowledged) {
     bench_close(&witness.bench);
 }
 
-TEST("2", 0, the_core_is_told_when_its_entries_are_durable) {
+TEST("durability", 0, the_core_is_told_when_its_entries_are_durable) {
     struct witness witness = {0};
     witness_open(&witness, 1);
     append(&witness, 1);
@@ -316,7 +317,7 @@ TEST("2", 0, the_core_is_told_when_its_entries_are_durable) {
     bench_close(&witness.bench);
 }
 
-TEST("2", 1, a_sync_runs_exactly_the_completions_that_it_covers) {
+TEST("durability", 1, a_sync_runs_exactly_the_completions_that_it_covers) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     uint64_t synced = 0;
     witness_open(&witness, 1);
@@ -342,7 +343,7 @@ TEST("2", 1, a_sync_runs_exactly_the_completions_that_it_covers) {
     bench_close(&witness.bench);
 }
 
-TEST("2", 0, a_ticket_is_redeemed_after_the_list_has_been_empty) {
+TEST("durability", 0, a_ticket_is_redeemed_after_the_list_has_been_empty) {
     struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
     witness_open(&witness, 2);
     struct replica_set *set = witness.bench.set;
@@ -359,7 +360,7 @@ TEST("2", 0, a_ticket_is_redeemed_after_the_list_has_been_empty) {
 }
 
 /* Receiving and installing are step 4, so the test supplies the file and the ticket. */
-TEST("2", 0, the_installation_of_a_snapshot_starts_when_its_record_is_durable) {
+TEST("durability", 0, the_installation_of_a_snapshot_starts_when_its_record_is_durable) {
     struct witness witness = {.awaited = RAFT_MESSAGE_VOTE_REPLY};
     struct file *file;
     char path[STAGED_PATH_MAX];
@@ -404,7 +405,7 @@ static void commit_up_to(struct witness *witness, uint64_t term, uint64_t index,
 
 static bool first_is_applied(void *arg) { return ((struct witness *)arg)->applied_index == 1; }
 
-TEST("3", 0, a_follower_applies_what_it_hears_is_committed) {
+TEST("applying", 0, a_follower_applies_what_it_hears_is_committed) {
     struct witness witness = {0};
     witness_open(&witness, 1);
     append_committed(&witness, 1, 1);
@@ -412,7 +413,7 @@ TEST("3", 0, a_follower_applies_what_it_hears_is_committed) {
     bench_close(&witness.bench);
 }
 
-TEST("3", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
+TEST("applying", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
     struct witness witness = {0};
     witness_open(&witness, 1);
     append(&witness, 1);
@@ -427,7 +428,7 @@ TEST("3", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
     bench_close(&witness.bench);
 }
 
-TEST("3", 0, a_durable_entry_is_not_applied_before_it_is_committed) {
+TEST("applying", 0, a_durable_entry_is_not_applied_before_it_is_committed) {
     struct witness witness = {0};
     witness_open(&witness, 1);
     append(&witness, 1);
@@ -447,7 +448,7 @@ static bool second_is_applied(void *arg) { return ((struct witness *)arg)->appli
 
 static bool flush_has_ended(void *arg) { return ((struct replica_set *)arg)->flush == NULL; }
 
-TEST("3", 0, compaction_keeps_the_newest_entries_and_records_the_term_of_the_log_start) {
+TEST("applying", 0, compaction_keeps_the_newest_entries_and_records_the_term_of_the_log_start) {
     static const uint8_t large[2 * KEPT_BYTES];
     struct witness witness = {0};
     witness_open(&witness, 1);

@@ -23,7 +23,7 @@ static void fill_disk(struct cluster_node *node) {
 
 static bool leads(void *arg) { return ((struct cluster_node *)arg)->leads; }
 
-TEST("3", 0, writes_go_on_at_the_only_node_with_room_on_its_disk) {
+TEST("applying", 0, writes_go_on_at_the_only_node_with_room_on_its_disk) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     assert_status(STATUS_OK, replica_cluster_put(&cluster, "k", "v"));
@@ -36,7 +36,7 @@ TEST("3", 0, writes_go_on_at_the_only_node_with_room_on_its_disk) {
     replica_cluster_stop(&cluster);
 }
 
-TEST("3", 0, a_node_without_room_does_not_take_a_leadership_over) {
+TEST("applying", 0, a_node_without_room_does_not_take_a_leadership_over) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 3);
     assert_status(STATUS_OK, replica_cluster_put(&cluster, "k", "v"));
@@ -75,7 +75,7 @@ static void put_until_bytes(struct replica_cluster *cluster, struct cluster_node
         assert_status(STATUS_OK, replica_cluster_put(cluster, "k", value));
 }
 
-TEST("3", 0, who_was_away_for_a_moment_needs_no_snapshot_though_the_log_was_cut) {
+TEST("applying", 0, who_was_away_for_a_moment_needs_no_snapshot_though_the_log_was_cut) {
     enum { FLUSH_BYTES = 512 * 1024 };
     struct replica_cluster cluster = {.flush_log_bytes = FLUSH_BYTES};
     replica_cluster_start(&cluster, 3);
@@ -98,7 +98,7 @@ static bool always(struct engine *engine) {
     return true;
 }
 
-TEST("3", 0, a_quiet_node_flushes_an_engine_that_holds_garbage) {
+TEST("applying", 0, a_quiet_node_flushes_an_engine_that_holds_garbage) {
     struct replica_cluster cluster = {0};
     replica_cluster_start(&cluster, 1);
     assert_status(STATUS_OK, replica_cluster_put(&cluster, "k", "v"));

@@ -63,7 +63,7 @@ static void receive_snapshot(struct behind *behind) {
     assert_ok(receive_chunk(behind, 1, &error), &error);
 }
 
-TEST("4", 4, a_snapshot_that_is_complete_becomes_the_state_in_the_log) {
+TEST("snapshots", 4, a_snapshot_that_is_complete_becomes_the_state_in_the_log) {
     struct behind behind = {0};
     behind_open(&behind);
     receive_snapshot(&behind);
@@ -75,7 +75,7 @@ TEST("4", 4, a_snapshot_that_is_complete_becomes_the_state_in_the_log) {
     bench_close(&behind.bench);
 }
 
-TEST("4", 0, the_file_of_a_complete_snapshot_is_closed) {
+TEST("snapshots", 0, the_file_of_a_complete_snapshot_is_closed) {
     struct behind behind = {0};
     behind_open(&behind);
     receive_snapshot(&behind);
@@ -124,7 +124,7 @@ static bool finish_with_fault(enum fault_kind fault, uint64_t at) {
     return accepted;
 }
 
-TEST("4", 4, the_core_hears_of_a_snapshot_only_when_its_file_is_durable) {
+TEST("snapshots", 4, the_core_hears_of_a_snapshot_only_when_its_file_is_durable) {
     uint64_t operations = 0;
     while (!finish_with_fault(FAULT_CRASH, operations))
         assert_in_range(++operations, 1, 12);
@@ -148,7 +148,7 @@ static enum status look_up(struct behind *behind, const char *key, struct buf *o
     return engine_get(behind->bench.engine, NULL, slice_of_string(key), 0, out, &error);
 }
 
-TEST("4", 0, a_snapshot_takes_the_place_of_what_the_engine_held) {
+TEST("snapshots", 0, a_snapshot_takes_the_place_of_what_the_engine_held) {
     struct behind behind = {0};
     struct buf value = BUF_INIT;
     behind_open(&behind);
@@ -162,7 +162,7 @@ TEST("4", 0, a_snapshot_takes_the_place_of_what_the_engine_held) {
     bench_close(&behind.bench);
 }
 
-TEST("4", 0, a_snapshot_takes_nothing_away_between_the_spans_of_its_group) {
+TEST("snapshots", 0, a_snapshot_takes_nothing_away_between_the_spans_of_its_group) {
     struct behind behind = {0};
     struct buf value = BUF_INIT;
     struct group_state state = group_state_at_birth(1, 1, (uint64_t[]){1, 2, 3}, 3);
@@ -193,7 +193,7 @@ static bool has_died_or_is_restored(void *arg) {
     return env_fault_died(((struct behind *)arg)->bench.env) || is_restored(arg);
 }
 
-TEST("4", 2, a_damaged_record_is_not_taken_for_the_end_of_a_snapshot) {
+TEST("snapshots", 2, a_damaged_record_is_not_taken_for_the_end_of_a_snapshot) {
     struct behind behind = {0};
     struct file *file;
     char path[STAGED_PATH_MAX];
@@ -264,7 +264,7 @@ static void install_with_refusals(struct behind *behind, enum status refusal) {
     behind->bench.is_forged = false;
 }
 
-TEST("4", 0, a_record_that_the_engine_refuses_is_installed_later) {
+TEST("snapshots", 0, a_record_that_the_engine_refuses_is_installed_later) {
     for (int full = 0; full <= 1; full++) {
         struct behind behind = {0};
         struct buf value = BUF_INIT;
@@ -279,7 +279,7 @@ TEST("4", 0, a_record_that_the_engine_refuses_is_installed_later) {
     }
 }
 
-TEST("4", 0, the_applied_index_is_0_while_a_snapshot_is_partly_installed) {
+TEST("snapshots", 0, the_applied_index_is_0_while_a_snapshot_is_partly_installed) {
     struct behind behind = {0};
     install_with_refusals(&behind, STATUS_BUSY);
     if (spy.applied_too_early != 0)
@@ -364,7 +364,7 @@ static void send_snapshot(void) {
     }
 }
 
-TEST("4", 0, a_large_snapshot_is_sent_in_bounded_chunks_with_every_key_once) {
+TEST("snapshots", 0, a_large_snapshot_is_sent_in_bounded_chunks_with_every_key_once) {
     open_sender();
     send_snapshot();
     if (sent.pairs != PAIRS)
@@ -388,7 +388,7 @@ static struct engine_iterator *failing_iterator(struct engine *engine,
     return it;
 }
 
-TEST("4", 0, a_read_error_is_not_taken_for_the_end_of_a_snapshot) {
+TEST("snapshots", 0, a_read_error_is_not_taken_for_the_end_of_a_snapshot) {
     open_sender();
     spy_on_engine(&sent.bench);
     spy.ops.iterator_new = failing_iterator;

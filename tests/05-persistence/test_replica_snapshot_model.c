@@ -144,7 +144,7 @@ static bool chunk_has_arrived(void *arg) {
     return scene.done != NULL;
 }
 
-PROPERTY_TEST("4", 0, the_chunks_have_every_pair_of_the_snapshot_once, 40) {
+PROPERTY_TEST("snapshots", 0, the_chunks_have_every_pair_of_the_snapshot_once, 40) {
     static const int sizes[] = {ABSENT, 0, 1, ABSENT, 0, CHUNK_BYTES / 2, CHUNK_BYTES};
     struct write_batch later;
     draw_spans();
@@ -285,7 +285,7 @@ static void follow_trace(int stages) {
     bench_close(&scene.bench);
 }
 
-EXHAUSTIVE_TEST("4", 4, a_crash_at_each_stage_of_the_worked_trace_is_recovered_as_shown) {
+EXHAUSTIVE_TEST("snapshots", 4, a_crash_at_each_stage_of_the_worked_trace_is_recovered_as_shown) {
     follow_trace(1 + (int)draw_below(6));
 }
 
@@ -301,7 +301,7 @@ static enum status write_or_refuse(struct engine *engine, const struct write_bat
     return STATUS_OK;
 }
 
-PROPERTY_TEST("4", 2, an_installation_replaces_exactly_the_data_of_its_group, 60) {
+PROPERTY_TEST("snapshots", 2, an_installation_replaces_exactly_the_data_of_its_group, 60) {
     static struct engine_ops refusing;
     draw_spans();
     bool is_empty = draw_chance(15);

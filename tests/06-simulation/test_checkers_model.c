@@ -59,7 +59,7 @@ static struct key_op draw_op(uint64_t start) {
     return op;
 }
 
-PROPERTY_TEST("3", 1, a_history_is_linearizable_if_one_of_all_its_orders_is_legal, 1500) {
+PROPERTY_TEST("consistency", 1, a_history_is_linearizable_if_one_of_all_its_orders_is_legal, 1500) {
     static const char *const words[] = {"yes", "no", "unknown"};
     static const uint64_t starts[] = {KEY_OPS_MAX, UINT32_MAX - 4, (uint64_t)INT64_MAX - 4};
     struct key_op all[KEY_OPS_MAX];
@@ -87,7 +87,7 @@ PROPERTY_TEST("3", 1, a_history_is_linearizable_if_one_of_all_its_orders_is_lega
 }
 
 /* There are 9! orders, but only 9 * 2^8 states. */
-TEST("3", 3, no_state_is_explored_twice) {
+TEST("consistency", 3, no_state_is_explored_twice) {
     struct key_op ops[10] = {[9] = {false, 99, 200, 210}};
     for (size_t i = 0; i < 9; i++)
         ops[i] = (struct key_op){true, i + 1, 0, 100};
@@ -96,7 +96,8 @@ TEST("3", 3, no_state_is_explored_twice) {
                  "100,000 steps: see was_here");
 }
 
-RANDOM_TEST("3", 1, the_histories_of_the_worked_trace_and_the_predictions_get_their_verdicts) {
+RANDOM_TEST("consistency", 1,
+            the_histories_of_the_worked_trace_and_the_predictions_get_their_verdicts) {
     struct key_op ops[] = {
         {true, 1, 0, 10}, {true, 2, 20, 50}, {false, 1, 30, 40}, {false, 1, 60, 70}};
     assert_int_equal(VERDICT_YES, linearizable(ops, 3, STEPS));
@@ -146,7 +147,8 @@ static void draw_list(struct history *history, int list) {
     }
 }
 
-PROPERTY_TEST("3", 4, a_history_is_serializable_if_one_of_all_its_orders_explains_it, 1000) {
+PROPERTY_TEST("consistency", 4, a_history_is_serializable_if_one_of_all_its_orders_explains_it,
+              1000) {
     struct history_txn txns[SHORT];
     struct history history = {.txns = txns, .count = 1 + draw_below(SHORT - 1)};
     size_t order[SHORT];

@@ -59,7 +59,7 @@ static void expect_after(const struct note *note, uint64_t us, const char *what)
         fail_msg("%s happened after %llu us", what, (unsigned long long)note->after_us);
 }
 
-TEST("1", 2, events_happen_in_the_order_of_their_times) {
+TEST("seeds", 2, events_happen_in_the_order_of_their_times) {
     struct sim_machine *machine = new_machine();
     struct note late, early;
     schedule(&late, machine, SIM_WORK_RUN, machine->boot, 20);
@@ -70,7 +70,7 @@ TEST("1", 2, events_happen_in_the_order_of_their_times) {
     sim_free(machine->sim);
 }
 
-TEST("1", 0, a_message_waits_for_the_next_turn_and_work_on_other_threads_does_not) {
+TEST("seeds", 0, a_message_waits_for_the_next_turn_and_work_on_other_threads_does_not) {
     struct sim_machine *machine = new_machine();
     struct note message, work, report;
     machine->busy_until_ns = sim_now_ns(machine->sim) + 50 * NS_PER_US;
@@ -84,7 +84,7 @@ TEST("1", 0, a_message_waits_for_the_next_turn_and_work_on_other_threads_does_no
     sim_free(machine->sim);
 }
 
-TEST("1", 3, work_of_an_earlier_start_is_dropped) {
+TEST("seeds", 3, work_of_an_earlier_start_is_dropped) {
     struct sim_machine *machine = new_machine();
     struct note work;
     schedule(&work, machine, SIM_WORK_RUN, machine->boot, 10);
@@ -96,7 +96,7 @@ TEST("1", 3, work_of_an_earlier_start_is_dropped) {
     sim_free(machine->sim);
 }
 
-TEST("1", 0, a_turn_that_is_out_of_date_does_not_run) {
+TEST("seeds", 0, a_turn_that_is_out_of_date_does_not_run) {
     struct sim_machine *machine = new_machine();
     struct note turn;
     schedule(&turn, machine, SIM_TURN, machine->boot, 10);
@@ -117,12 +117,12 @@ static uint64_t hash_of_two_events(uint64_t first_us, uint64_t second_us) {
     return hash;
 }
 
-TEST("1", 1, the_hash_covers_every_event_and_not_only_the_last) {
+TEST("seeds", 1, the_hash_covers_every_event_and_not_only_the_last) {
     expect(hash_of_two_events(10, 30) != hash_of_two_events(20, 30),
            "two histories that differ only in their first event end with the same hash");
 }
 
-TEST("1", 1, a_turn_is_traced_like_any_other_event) {
+TEST("seeds", 1, a_turn_is_traced_like_any_other_event) {
     struct sim_machine *machine = new_machine();
     struct note report;
     pass_us(machine, 1000);
@@ -137,7 +137,7 @@ TEST("1", 1, a_turn_is_traced_like_any_other_event) {
     sim_free(machine->sim);
 }
 
-TEST("1", 0, a_run_ends_at_its_end_and_not_at_the_last_event) {
+TEST("seeds", 0, a_run_ends_at_its_end_and_not_at_the_last_event) {
     struct sim_machine *machine = new_machine();
     struct note work, late;
     uint64_t start_ns = sim_now_ns(machine->sim);
@@ -176,7 +176,7 @@ static void start_tick(struct ticks *ticks, struct env *env, uint64_t after_ns) 
     env_timer_start(env, &ticks->timer, ticks->asked_ns);
 }
 
-TEST("1", 0, a_timer_fires_at_its_virtual_time) {
+TEST("seeds", 0, a_timer_fires_at_its_virtual_time) {
     struct sim *sim = new_sim(1);
     struct ticks ticks = {0};
     start_tick(&ticks, sim_env(sim, sim_add(sim, NULL, NULL)), 3600 * NS_PER_S);
@@ -195,7 +195,7 @@ static void on_restart(void *arg) {
     env_timer_start(ticks->env, &ticks->timer, env_now_ns(ticks->env));
 }
 
-TEST("1", 4, a_timer_that_restarts_at_once_does_not_stop_time) {
+TEST("seeds", 4, a_timer_that_restarts_at_once_does_not_stop_time) {
     struct sim *sim = new_sim(1);
     struct ticks ticks = {.env = sim_env(sim, sim_add(sim, NULL, NULL))};
     env_timer_init(&ticks.timer, on_restart, &ticks);
@@ -206,7 +206,7 @@ TEST("1", 4, a_timer_that_restarts_at_once_does_not_stop_time) {
     sim_free(sim);
 }
 
-TEST("1", 0, clocks_of_machines_differ_and_a_wall_clock_can_be_moved) {
+TEST("seeds", 0, clocks_of_machines_differ_and_a_wall_clock_can_be_moved) {
     struct sim *sim = new_sim(1);
     uint64_t a = sim_add(sim, NULL, NULL), b = sim_add(sim, NULL, NULL);
     assert_true(env_now_ns(sim_env(sim, a)) != env_now_ns(sim_env(sim, b)));
@@ -217,7 +217,7 @@ TEST("1", 0, clocks_of_machines_differ_and_a_wall_clock_can_be_moved) {
 }
 
 /* For each pair of machines the clocks go apart by what both may be wrong, and no more. */
-TEST("1", 0, monotonic_clocks_drift_apart_within_bounds) {
+TEST("seeds", 0, monotonic_clocks_drift_apart_within_bounds) {
     enum { MACHINES = 8, SECONDS = 1000 };
     struct sim *sim = new_sim(1);
     uint64_t start_ns[MACHINES], least = UINT64_MAX, most = 0;
@@ -235,7 +235,7 @@ TEST("1", 0, monotonic_clocks_drift_apart_within_bounds) {
     sim_free(sim);
 }
 
-TEST("1", 1, randomness_is_a_function_of_seed_machine_and_component) {
+TEST("seeds", 1, randomness_is_a_function_of_seed_machine_and_component) {
     struct sim *sim = new_sim(1), *same = new_sim(1), *other = new_sim(2);
     struct prng a, b, c, d, e;
     uint64_t id = sim_add(sim, NULL, NULL), neighbour = sim_add(sim, NULL, NULL);
@@ -284,7 +284,7 @@ static void submit(struct job *job, struct env *env, enum work_lane lane, struct
     env_work_submit(env, lane, &job->work);
 }
 
-TEST("1", 0, work_on_a_lane_runs_in_order_and_is_reported_later) {
+TEST("seeds", 0, work_on_a_lane_runs_in_order_and_is_reported_later) {
     struct sim *sim = new_sim(1);
     struct env *env = sim_env(sim, sim_add(sim, NULL, NULL));
     struct buf order = BUF_INIT;
@@ -304,7 +304,7 @@ TEST("1", 0, work_on_a_lane_runs_in_order_and_is_reported_later) {
 }
 
 /* With jobs of equal length on a lane with two threads, two events fall on one instant. */
-TEST("1", 2, events_of_one_instant_keep_the_order_in_which_they_were_scheduled) {
+TEST("seeds", 2, events_of_one_instant_keep_the_order_in_which_they_were_scheduled) {
     struct sim_options options = {.seed = 1, .work_min_ns = NS_PER_MS, .work_max_ns = NS_PER_MS};
     struct sim *sim = sim_new(&options);
     struct env *env = sim_env(sim, sim_add(sim, NULL, NULL));
@@ -349,7 +349,7 @@ static void start(struct sim *sim, uint64_t machine) {
     assert_ok(sim_start(sim, machine, &error), &error);
 }
 
-TEST("1", 1, a_machine_that_starts_again_draws_other_numbers) {
+TEST("seeds", 1, a_machine_that_starts_again_draws_other_numbers) {
     struct sim *sim = new_sim(7);
     struct buf order = BUF_INIT, *out = &order;
     struct prng before, after, neighbour;
@@ -372,7 +372,7 @@ TEST("1", 1, a_machine_that_starts_again_draws_other_numbers) {
 
 /* The first job is reported at the crash. What was scheduled for it comes due in the second
  * life. */
-TEST("1", 3, what_was_scheduled_before_a_crash_does_not_happen_after_it) {
+TEST("seeds", 3, what_was_scheduled_before_a_crash_does_not_happen_after_it) {
     struct sim *sim = new_sim(7);
     struct buf order = BUF_INIT, *out = &order;
     uint64_t machine = sim_add(sim, &worker_ops, &out);
@@ -409,7 +409,7 @@ static uint64_t history(uint64_t seed, enum work_lane lane, uint64_t *events) {
     return hash;
 }
 
-TEST("1", 1, the_same_seed_gives_the_same_trace_and_another_seed_another) {
+TEST("seeds", 1, the_same_seed_gives_the_same_trace_and_another_seed_another) {
     uint64_t events[3];
     uint64_t first = history(7, LANE_READ, &events[0]), second = history(7, LANE_READ, &events[1]);
     uint64_t other = history(8, LANE_READ, &events[2]);
@@ -421,7 +421,7 @@ TEST("1", 1, the_same_seed_gives_the_same_trace_and_another_seed_another) {
     expect(first != other, "seed 7 and seed 8 end with the same hash");
 }
 
-TEST("1", 1, the_trace_tells_apart_on_which_lane_work_ran) {
+TEST("seeds", 1, the_trace_tells_apart_on_which_lane_work_ran) {
     uint64_t events;
     expect(history(7, LANE_READ, &events) != history(7, LANE_BACKGROUND, &events),
            "the hash is the same whether work ran on one worker queue or on another");

@@ -28,7 +28,7 @@ static uint64_t first_number(struct sim_machine *machine, struct facts facts) {
     return prng_u64(&prng);
 }
 
-PROPERTY_TEST("1", 1, seeds_are_equal_only_if_all_four_inputs_are, 300) {
+PROPERTY_TEST("seeds", 1, seeds_are_equal_only_if_all_four_inputs_are, 300) {
     static const char *const names[] = {"raft", "rafts", "fart", "replica-timer-1",
                                         "replica-timer-2"};
     struct sim *sim = new_sim(1);
@@ -128,7 +128,7 @@ static void check_event(const struct planned *all, size_t i, uint64_t now_ns) {
     }
 }
 
-PROPERTY_TEST("1", 2, events_run_in_order_or_are_dropped_and_a_run_ends_on_time, 200) {
+PROPERTY_TEST("seeds", 2, events_run_in_order_or_are_dropped_and_a_run_ends_on_time, 200) {
     static const enum sim_event_kind kinds[] = {SIM_WORK_RUN, SIM_WORK_RUN, SIM_SEGMENT,
                                                 SIM_WORK_DONE};
     static const uint64_t boots[] = {2, 0, 1};
@@ -201,7 +201,8 @@ static uint64_t hash_with(enum change change, enum sim_event_kind kind, uint64_t
     return hash;
 }
 
-EXHAUSTIVE_TEST("1", 1, the_hash_depends_on_each_field_of_the_events_that_ran_and_on_nothing_else) {
+EXHAUSTIVE_TEST("seeds", 1,
+                the_hash_depends_on_each_field_of_the_events_that_ran_and_on_nothing_else) {
     struct planned first[3], second[3];
     enum change change = (enum change)draw_below(CHANGES);
     enum sim_event_kind kind = draw_bool() ? SIM_SEGMENT : SIM_WORK_RUN;
@@ -212,7 +213,7 @@ EXHAUSTIVE_TEST("1", 1, the_hash_depends_on_each_field_of_the_events_that_ran_an
 }
 
 /* The unit of time is a millisecond, and a message starts the iteration at 10. */
-RANDOM_TEST("1", 3, the_events_of_the_worked_trace_end_as_the_lesson_shows) {
+RANDOM_TEST("seeds", 3, the_events_of_the_worked_trace_end_as_the_lesson_shows) {
     static const struct {
         uint64_t at_ms, boot;
         enum sim_event_kind kind;

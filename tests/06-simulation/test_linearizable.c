@@ -24,29 +24,29 @@ static const char *judge(const struct key_op *ops, size_t count) {
     judge((struct key_op[]){__VA_ARGS__},                                                          \
           sizeof((struct key_op[]){__VA_ARGS__}) / sizeof(struct key_op))
 
-TEST("3", 1, a_read_after_a_write_sees_it) {
+TEST("consistency", 1, a_read_after_a_write_sees_it) {
     assert_string_equal("yes", JUDGE(put(1, 0, 10), get(1, 20, 30)));
     assert_string_equal("no", JUDGE(put(1, 0, 10), get(0, 20, 30)));
 }
 
-TEST("3", 1, a_read_of_a_value_that_nobody_wrote_is_never_explained) {
+TEST("consistency", 1, a_read_of_a_value_that_nobody_wrote_is_never_explained) {
     assert_string_equal("no", JUDGE(put(1, 0, 10), get(2, 0, 30)));
 }
 
-TEST("3", 1, a_read_beside_a_write_may_see_the_old_value_or_the_new_one) {
+TEST("consistency", 1, a_read_beside_a_write_may_see_the_old_value_or_the_new_one) {
     assert_string_equal("yes", JUDGE(put(1, 0, 10), put(2, 20, 50), get(1, 30, 40)));
     assert_string_equal("yes", JUDGE(put(1, 0, 10), put(2, 20, 50), get(2, 30, 40)));
 }
 
-TEST("3", 1, what_one_client_has_seen_no_later_read_may_forget) {
+TEST("consistency", 1, what_one_client_has_seen_no_later_read_may_forget) {
     assert_string_equal("no", JUDGE(put(1, 0, 10), put(2, 20, 90), get(2, 30, 40), get(1, 50, 60)));
 }
 
-TEST("3", 1, an_operation_may_not_happen_after_its_answer) {
+TEST("consistency", 1, an_operation_may_not_happen_after_its_answer) {
     assert_string_equal("no", JUDGE(put(1, 0, 10), put(2, 20, 30), get(1, 40, 50)));
 }
 
-TEST("3", 2, a_write_without_an_answer_may_happen_late_or_never) {
+TEST("consistency", 2, a_write_without_an_answer_may_happen_late_or_never) {
     assert_string_equal("yes", JUDGE(put(1, 0, 10), put(2, 20, KEY_OP_PENDING), get(1, 90, 95)));
     assert_string_equal(
         "yes", JUDGE(put(1, 0, 10), put(2, 20, KEY_OP_PENDING), get(1, 90, 95), get(2, 96, 99)));
@@ -54,7 +54,7 @@ TEST("3", 2, a_write_without_an_answer_may_happen_late_or_never) {
         "no", JUDGE(put(1, 0, 10), put(2, 20, KEY_OP_PENDING), get(2, 90, 95), get(1, 96, 99)));
 }
 
-TEST("3", 3, a_search_that_runs_out_of_steps_says_unknown) {
+TEST("consistency", 3, a_search_that_runs_out_of_steps_says_unknown) {
     const struct key_op ops[] = {put(1, 0, 10), get(1, 20, 30), get(0, 40, 50)};
     assert_int_equal(VERDICT_UNKNOWN, linearizable(ops, 3, 1));
     assert_int_equal(VERDICT_NO, linearizable(ops, 3, STEPS));
@@ -67,7 +67,7 @@ TEST("3", 3, a_search_that_runs_out_of_steps_says_unknown) {
 }
 
 /* Twenty writes at once, and a read that none explains: 2^20 sets of them, but for the budget. */
-TEST("3", 3, a_hard_history_ends_within_its_budget) {
+TEST("consistency", 3, a_hard_history_ends_within_its_budget) {
     struct key_op ops[KEY_OPS_MAX + 1];
     for (size_t i = 0; i < 30; i++)
         ops[i] = put(i + 1, 0, 100);
@@ -88,7 +88,7 @@ static size_t draw_history(struct prng *prng, struct key_op *ops) {
     return 40;
 }
 
-RANDOM_TEST("3", 1, every_history_that_did_happen_is_explained) {
+RANDOM_TEST("consistency", 1, every_history_that_did_happen_is_explained) {
     struct key_op ops[KEY_OPS_MAX];
     struct prng prng;
     prng_seed(&prng, graded_seed(1));

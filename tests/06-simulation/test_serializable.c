@@ -10,7 +10,7 @@ static struct history_txn plain(uint64_t began, uint64_t ended) {
     return txn;
 }
 
-TEST("3", 4, the_checker_accepts_a_serial_history) {
+TEST("consistency", 4, the_checker_accepts_a_serial_history) {
     struct history_txn txns[2] = {plain(1, 2), plain(3, 4)};
     txns[0].seen[0] = 0;
     txns[0].appended[0] = true;
@@ -20,7 +20,7 @@ TEST("3", 4, the_checker_accepts_a_serial_history) {
     assert_null(history_check(&history));
 }
 
-TEST("3", 4, the_checker_finds_write_skew) {
+TEST("consistency", 4, the_checker_finds_write_skew) {
     struct history_txn txns[2] = {plain(1, 4), plain(2, 3)};
     for (int t = 0; t < 2; t++)
         txns[t].seen[0] = txns[t].seen[1] = 0;
@@ -29,7 +29,7 @@ TEST("3", 4, the_checker_finds_write_skew) {
     assert_non_null(history_check(&history));
 }
 
-TEST("3", 4, the_checker_finds_a_stale_read) {
+TEST("consistency", 4, the_checker_finds_a_stale_read) {
     struct history_txn txns[2] = {plain(1, 2), plain(3, 4)};
     txns[0].appended[0] = true;
     txns[1].seen[0] = 0;
@@ -37,7 +37,7 @@ TEST("3", 4, the_checker_finds_a_stale_read) {
     assert_non_null(history_check(&history));
 }
 
-TEST("3", 4, the_checker_finds_a_lost_append) {
+TEST("consistency", 4, the_checker_finds_a_lost_append) {
     struct history_txn txns[1] = {plain(1, 2)};
     txns[0].seen[0] = 0;
     txns[0].appended[0] = true;
@@ -47,7 +47,7 @@ TEST("3", 4, the_checker_finds_a_lost_append) {
     assert_non_null(history_check(&history));
 }
 
-TEST("3", 4, the_checker_finds_a_read_of_half_a_transaction) {
+TEST("consistency", 4, the_checker_finds_a_read_of_half_a_transaction) {
     struct history_txn txns[2] = {plain(1, 4), plain(2, 3)};
     txns[0].appended[0] = txns[0].appended[1] = true;
     txns[1].seen[0] = 1;

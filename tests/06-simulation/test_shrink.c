@@ -47,7 +47,7 @@ static void expect_left(const char *what, const char *expected, const struct shr
 
 /* ---- a piece -------------------------------------------------------------------------------- */
 
-TEST("4", 2, a_piece_that_does_not_matter_is_left_out_and_the_rest_keeps_its_order) {
+TEST("shrinking", 2, a_piece_that_does_not_matter_is_left_out_and_the_rest_keeps_its_order) {
     struct judge judge = needs(1, 6);
     struct shrink shrink;
     shrink_init(&shrink, 8, fails, &judge);
@@ -57,7 +57,7 @@ TEST("4", 2, a_piece_that_does_not_matter_is_left_out_and_the_rest_keeps_its_ord
     shrink_deinit(&shrink);
 }
 
-TEST("4", 1, a_piece_stays_if_the_list_does_not_fail_without_it) {
+TEST("shrinking", 1, a_piece_stays_if_the_list_does_not_fail_without_it) {
     struct judge judge = needs(1, 6);
     struct shrink shrink;
     shrink_init(&shrink, 8, fails, &judge);
@@ -68,7 +68,7 @@ TEST("4", 1, a_piece_stays_if_the_list_does_not_fail_without_it) {
     shrink_deinit(&shrink);
 }
 
-TEST("4", 0, of_all_pieces_of_a_length_those_that_matter_stay) {
+TEST("shrinking", 0, of_all_pieces_of_a_length_those_that_matter_stay) {
     struct judge judge = needs(1, 6);
     struct shrink shrink;
     shrink_init(&shrink, 8, fails, &judge);
@@ -80,7 +80,7 @@ TEST("4", 0, of_all_pieces_of_a_length_those_that_matter_stay) {
     shrink_deinit(&shrink);
 }
 
-TEST("4", 0, what_is_left_over_at_the_end_of_the_pieces_is_tried_too) {
+TEST("shrinking", 0, what_is_left_over_at_the_end_of_the_pieces_is_tried_too) {
     struct judge judge = needs(3, 3);
     struct shrink shrink;
     shrink_init(&shrink, 7, fails, &judge);
@@ -94,7 +94,7 @@ TEST("4", 0, what_is_left_over_at_the_end_of_the_pieces_is_tried_too) {
 
 /* ---- a list --------------------------------------------------------------------------------- */
 
-TEST("4", 3, only_choices_that_matter_are_left_of_a_list) {
+TEST("shrinking", 3, only_choices_that_matter_are_left_of_a_list) {
     struct judge judge = needs(2, 13);
     struct shrink shrink;
     shrink_init(&shrink, 21, fails, &judge);
@@ -109,7 +109,7 @@ static bool fails_after_restart(void *arg, const size_t *choices, size_t count) 
     return has(choices, count, 1) && (has(choices, count, 5) || !has(choices, count, 0));
 }
 
-TEST("4", 3, a_choice_that_another_one_needed_goes_after_it) {
+TEST("shrinking", 3, a_choice_that_another_one_needed_goes_after_it) {
     struct shrink shrink;
     shrink_init(&shrink, 8, fails_after_restart, NULL);
     shrink_list(&shrink);
@@ -117,7 +117,7 @@ TEST("4", 3, a_choice_that_another_one_needed_goes_after_it) {
     shrink_deinit(&shrink);
 }
 
-TEST("4", 3, two_choices_that_need_each_other_go_together) {
+TEST("shrinking", 3, two_choices_that_need_each_other_go_together) {
     struct judge judge = {{4, 4}, {1, 6}, 0};
     struct shrink shrink;
     shrink_init(&shrink, 9, fails, &judge);
@@ -135,7 +135,7 @@ static bool fails_with_a_pair(void *arg, const size_t *choices, size_t count) {
            (has(choices, count, 3) || !pair);
 }
 
-TEST("4", 3, a_choice_that_only_a_pair_needed_goes_after_it) {
+TEST("shrinking", 3, a_choice_that_only_a_pair_needed_goes_after_it) {
     struct shrink shrink;
     shrink_init(&shrink, 9, fails_with_a_pair, NULL);
     shrink_list(&shrink);
@@ -144,7 +144,7 @@ TEST("4", 3, a_choice_that_only_a_pair_needed_goes_after_it) {
     shrink_deinit(&shrink);
 }
 
-TEST("4", 0, most_of_a_long_list_goes_in_few_attempts) {
+TEST("shrinking", 0, most_of_a_long_list_goes_in_few_attempts) {
     struct judge judge = needs(123, 877);
     struct shrink shrink;
     shrink_init(&shrink, CHOICES_MAX, fails, &judge);
@@ -169,7 +169,7 @@ static bool fails_from(void *arg, uint64_t number) {
     return number >= threshold->least;
 }
 
-TEST("4", 0, the_smallest_number_that_fails_is_found_by_halving) {
+TEST("shrinking", 0, the_smallest_number_that_fails_is_found_by_halving) {
     for (uint64_t least = 1; least <= 1500; least += 7) {
         struct threshold threshold = {least, 0};
         uint64_t found = shrink_number(1500, fails_from, &threshold);
@@ -188,7 +188,7 @@ static bool fails_when_even(void *arg, uint64_t number) {
     return number > 0 && number % 2 == 0;
 }
 
-TEST("4", 1, a_number_that_does_not_fail_is_never_the_answer) {
+TEST("shrinking", 1, a_number_that_does_not_fail_is_never_the_answer) {
     for (uint64_t number = 2; number < 200; number += 2) {
         uint64_t found = shrink_number(number, fails_when_even, NULL);
         if (!fails_when_even(NULL, found))
@@ -213,7 +213,7 @@ static struct sim_history lost_write(void) {
     return history;
 }
 
-TEST("4", 0, a_history_that_fails_in_another_way_is_not_the_same_failure) {
+TEST("shrinking", 0, a_history_that_fails_in_another_way_is_not_the_same_failure) {
     struct sim_history history = lost_write();
     const size_t without_noise[] = {0, 3, 5, 7, 8, 9}, without_restart[] = {0, 3, 5, 7};
     if (!sim_history_fails(&history, without_noise, ARRAY_LEN(without_noise)))
@@ -223,7 +223,7 @@ TEST("4", 0, a_history_that_fails_in_another_way_is_not_the_same_failure) {
     sim_history_deinit(&history);
 }
 
-TEST("4", 0, the_failure_to_reproduce_is_the_one_that_the_history_records) {
+TEST("shrinking", 0, the_failure_to_reproduce_is_the_one_that_the_history_records) {
     struct sim_history history = lost_write();
     const size_t without_noise[] = {0, 3, 5, 7, 8, 9}, without_restart[] = {0, 3, 5, 7};
     history.verdict = SIM_LAB_UNKNOWN;
@@ -233,7 +233,7 @@ TEST("4", 0, the_failure_to_reproduce_is_the_one_that_the_history_records) {
     sim_history_deinit(&history);
 }
 
-TEST("4", 3, a_lost_write_is_told_by_one_node_in_few_commands) {
+TEST("shrinking", 3, a_lost_write_is_told_by_one_node_in_few_commands) {
     struct sim_history history = lost_write();
     sim_history_shrink(&history);
     assert_int_equal(SIM_LAB_LOST, sim_history_play(&history, NULL, history.count, NULL));

@@ -86,7 +86,7 @@ static void check_without(struct shrink *shrink, size_t first, size_t length) {
     assert_string_equal(text_of(goes ? without : before, texts[0]), choices);
 }
 
-RANDOM_TEST("4", 2, the_calls_of_the_worked_trace_leave_what_the_lesson_shows) {
+RANDOM_TEST("shrinking", 2, the_calls_of_the_worked_trace_leave_what_the_lesson_shows) {
     struct shrink shrink;
     struct rules rules = {.needed = 1 << 1 | 1 << 6, .shrink = &shrink};
     shrink_init(&shrink, 8, list_fails, &rules);
@@ -113,7 +113,7 @@ static void check_pieces(struct shrink *shrink, struct rules *rules, size_t leng
     assert_model(0, (count + length - 1) / length, attempts);
 }
 
-PROPERTY_TEST("4", 1, pieces_are_tried_once_each_and_go_if_the_rest_fails, 500) {
+PROPERTY_TEST("shrinking", 1, pieces_are_tried_once_each_and_go_if_the_rest_fails, 500) {
     struct shrink shrink;
     struct rules rules;
     draw_rules(&shrink, &rules);
@@ -127,7 +127,7 @@ PROPERTY_TEST("4", 1, pieces_are_tried_once_each_and_go_if_the_rest_fails, 500) 
     shrink_deinit(&shrink);
 }
 
-PROPERTY_TEST("4", 3, no_choice_or_pair_can_be_removed_from_a_shrunk_list, 1000) {
+PROPERTY_TEST("shrinking", 3, no_choice_or_pair_can_be_removed_from_a_shrunk_list, 1000) {
     struct shrink shrink;
     struct rules rules;
     char text[TEXT_BYTES];
@@ -160,7 +160,7 @@ static bool number_fails(void *arg, uint64_t number) {
            (numbers->step > 0 && number > 0 && number % numbers->step == 0);
 }
 
-PROPERTY_TEST("4", 1, a_shrunk_number_fails_and_its_predecessor_passes, 500) {
+PROPERTY_TEST("shrinking", 1, a_shrunk_number_fails_and_its_predecessor_passes, 500) {
     struct numbers numbers = {.least = draw_u64(1, UINT64_MAX)};
     uint64_t number = draw_u64(numbers.least, UINT64_MAX);
     note("the numbers from %" PRIu64 " on fail", numbers.least);

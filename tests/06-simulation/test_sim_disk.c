@@ -75,7 +75,7 @@ static struct notes *start_notes(struct sim *sim, uint64_t machine) {
     return sim_node(sim, machine);
 }
 
-TEST("2", 6, what_was_not_synced_is_lost_at_a_crash) {
+TEST("faults", 6, what_was_not_synced_is_lost_at_a_crash) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -92,7 +92,7 @@ TEST("2", 6, what_was_not_synced_is_lost_at_a_crash) {
     sim_free(sim);
 }
 
-TEST("2", 6, a_sync_under_way_at_a_crash_makes_nothing_durable) {
+TEST("faults", 6, a_sync_under_way_at_a_crash_makes_nothing_durable) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -114,7 +114,7 @@ static void write_while_crashing(void *node) {
     notes_end(notes);
 }
 
-TEST("2", 6, a_disk_accepts_no_write_after_the_power_has_failed) {
+TEST("faults", 6, a_disk_accepts_no_write_after_the_power_has_failed) {
     struct node_ops ops = notes_ops;
     ops.crash = write_while_crashing;
     struct sim *sim = new_sim(1);
@@ -124,7 +124,7 @@ TEST("2", 6, a_disk_accepts_no_write_after_the_power_has_failed) {
     sim_free(sim);
 }
 
-TEST("2", 6, a_sync_covers_only_what_was_written_before_it) {
+TEST("faults", 6, a_sync_covers_only_what_was_written_before_it) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -137,7 +137,7 @@ TEST("2", 6, a_sync_covers_only_what_was_written_before_it) {
     sim_free(sim);
 }
 
-TEST("2", 6, what_was_written_survives_an_orderly_stop_but_not_the_power_failure_after_it) {
+TEST("faults", 6, what_was_written_survives_an_orderly_stop_but_not_the_power_failure_after_it) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     note(start_notes(sim, machine), "in the page cache");
@@ -148,7 +148,7 @@ TEST("2", 6, what_was_written_survives_an_orderly_stop_but_not_the_power_failure
     sim_free(sim);
 }
 
-TEST("2", 6, a_name_that_was_not_synced_is_lost_at_a_crash) {
+TEST("faults", 6, a_name_that_was_not_synced_is_lost_at_a_crash) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -165,7 +165,7 @@ TEST("2", 6, a_name_that_was_not_synced_is_lost_at_a_crash) {
     sim_free(sim);
 }
 
-TEST("2", 6, sectors_tear_at_a_crash) {
+TEST("faults", 6, sectors_tear_at_a_crash) {
     bool torn = false;
     for (uint64_t seed = 1; seed < 40 && !torn; seed++) {
         struct sim *sim = new_sim(seed);
@@ -190,7 +190,7 @@ static void die(void *arg) {
     note(notes, "and on it writes");
 }
 
-TEST("1", 7, a_node_that_finds_itself_damaged_crashes_and_stays_off) {
+TEST("seeds", 7, a_node_that_finds_itself_damaged_crashes_and_stays_off) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -202,7 +202,7 @@ TEST("1", 7, a_node_that_finds_itself_damaged_crashes_and_stays_off) {
     sim_free(sim);
 }
 
-TEST("1", 0, a_directory_in_use_is_refused_and_free_after_a_crash) {
+TEST("seeds", 0, a_directory_in_use_is_refused_and_free_after_a_crash) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);
     struct notes *notes = start_notes(sim, machine);
@@ -222,7 +222,7 @@ static void list_name(void *arg, const char *name) {
     buf_append_byte(arg, ' ');
 }
 
-TEST("1", 0, files_are_renamed_removed_listed_and_cut) {
+TEST("seeds", 0, files_are_renamed_removed_listed_and_cut) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, NULL, NULL);
     struct env *env = sim_env(sim, machine);

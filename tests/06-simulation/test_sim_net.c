@@ -134,7 +134,7 @@ static void assert_numbers(struct scene *scene, uint32_t count) {
     }
 }
 
-TEST("2", 5, a_stream_delivers_all_bytes_in_order) {
+TEST("faults", 5, a_stream_delivers_all_bytes_in_order) {
     struct scene scene;
     set_scene(&scene, 5);
     for (uint32_t i = 0; i < 2000; i++) {
@@ -146,7 +146,7 @@ TEST("2", 5, a_stream_delivers_all_bytes_in_order) {
     leave(&scene);
 }
 
-TEST("2", 5, a_reader_that_pauses_is_felt_by_its_writer_and_loses_nothing) {
+TEST("faults", 5, a_reader_that_pauses_is_felt_by_its_writer_and_loses_nothing) {
     struct scene scene;
     set_scene(&scene, 5);
     scene.client.slow = true;
@@ -164,7 +164,7 @@ TEST("2", 5, a_reader_that_pauses_is_felt_by_its_writer_and_loses_nothing) {
     leave(&scene);
 }
 
-TEST("2", 0, a_dial_to_a_port_where_nobody_listens_is_unavailable) {
+TEST("faults", 0, a_dial_to_a_port_where_nobody_listens_is_unavailable) {
     struct scene scene;
     set_scene(&scene, 5);
     stream_close(scene.client.stream);
@@ -175,7 +175,7 @@ TEST("2", 0, a_dial_to_a_port_where_nobody_listens_is_unavailable) {
     leave(&scene);
 }
 
-TEST("2", 0, a_dial_to_a_machine_that_is_off_times_out) {
+TEST("faults", 0, a_dial_to_a_machine_that_is_off_times_out) {
     struct scene scene;
     set_scene(&scene, 5);
     stream_close(scene.client.stream);
@@ -187,7 +187,7 @@ TEST("2", 0, a_dial_to_a_machine_that_is_off_times_out) {
     leave(&scene);
 }
 
-TEST("2", 0, an_orderly_close_delivers_what_was_written_first) {
+TEST("faults", 0, an_orderly_close_delivers_what_was_written_first) {
     struct scene scene;
     set_scene(&scene, 5);
     sim_stop(scene.sim, scene.server);
@@ -198,7 +198,7 @@ TEST("2", 0, an_orderly_close_delivers_what_was_written_first) {
     leave(&scene);
 }
 
-TEST("2", 5, a_crash_breaks_streams_at_once_or_when_the_other_side_next_sends) {
+TEST("faults", 5, a_crash_breaks_streams_at_once_or_when_the_other_side_next_sends) {
     int at_once = 0, later = 0;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct scene scene;
@@ -221,7 +221,7 @@ TEST("2", 5, a_crash_breaks_streams_at_once_or_when_the_other_side_next_sends) {
     assert_true(at_once > 0 && later > 0);
 }
 
-TEST("2", 5, a_partition_delays_what_is_sent_until_it_heals) {
+TEST("faults", 5, a_partition_delays_what_is_sent_until_it_heals) {
     struct scene scene;
     set_scene(&scene, 5);
     sim_cut(scene.sim, scene.server, scene.machine, true);
@@ -236,7 +236,7 @@ TEST("2", 5, a_partition_delays_what_is_sent_until_it_heals) {
     leave(&scene);
 }
 
-TEST("2", 5, a_dial_across_a_partition_times_out) {
+TEST("faults", 5, a_dial_across_a_partition_times_out) {
     struct scene scene;
     set_scene(&scene, 5);
     stream_close(scene.client.stream);
@@ -269,7 +269,7 @@ static struct sighting look_at_network(const struct scene *scene) {
     return sighting;
 }
 
-TEST("2", 0, message_is_seen_until_it_arrives_and_as_held_behind_a_cut) {
+TEST("faults", 0, message_is_seen_until_it_arrives_and_as_held_behind_a_cut) {
     struct scene scene;
     set_scene(&scene, 5);
     write_number(&scene, 0);
@@ -314,7 +314,7 @@ static uint64_t history(uint64_t seed, uint64_t *events) {
     return hash;
 }
 
-TEST("2", 1, a_seed_is_one_history_with_all_its_faults) {
+TEST("faults", 1, a_seed_is_one_history_with_all_its_faults) {
     uint64_t events[3];
     uint64_t first = history(7, &events[0]), second = history(7, &events[1]);
     uint64_t other = history(8, &events[2]);
@@ -334,13 +334,13 @@ static uint64_t hash_of_a_word(uint32_t word) {
     return hash;
 }
 
-TEST("2", 1, the_trace_tells_apart_which_bytes_were_sent) {
+TEST("faults", 1, the_trace_tells_apart_which_bytes_were_sent) {
     uint64_t first = hash_of_a_word(1), again = hash_of_a_word(1), other = hash_of_a_word(2);
     expect(first == again, "two runs of seed 7 end with different hashes");
     expect(first != other, "the hash is the same whatever was sent");
 }
 
-TEST("2", 7, many_histories_end_without_a_trace_of_crashed_nodes) {
+TEST("faults", 7, many_histories_end_without_a_trace_of_crashed_nodes) {
     TEST_LIMIT(30000);
     for (uint64_t seed = 1; seed <= 50; seed++) {
         uint64_t events;

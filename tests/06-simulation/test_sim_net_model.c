@@ -133,7 +133,7 @@ static void check_network(uint64_t after_us) {
     }
 }
 
-PROPERTY_TEST("2", 5, partitions_hold_back_exactly_their_own_bytes_in_order, 150) {
+PROPERTY_TEST("faults", 5, partitions_hold_back_exactly_their_own_bytes_in_order, 150) {
     connect_peers(draw_u64(1, 1000));
     for (size_t i = 0; draw_more(i, 40); i++) {
         uint64_t other = 2 + draw_below(2), from = draw_bool() ? other : 1, to = 1 + other - from;
@@ -170,7 +170,7 @@ static void restart(uint64_t id) {
     assert_ok(sim_start(sim, id, NULL), NULL);
 }
 
-EXHAUSTIVE_TEST("2", 5, a_crash_of_either_side_breaks_its_connection_and_no_other) {
+EXHAUSTIVE_TEST("faults", 5, a_crash_of_either_side_breaks_its_connection_and_no_other) {
     uint64_t victim = 1 + draw_below(2), survivor = 3 - victim;
     bool silent = draw_bool(), is_cut = draw_bool(), both_crash = draw_bool();
     connect_peers(1);
@@ -195,7 +195,7 @@ EXHAUSTIVE_TEST("2", 5, a_crash_of_either_side_breaks_its_connection_and_no_othe
     sim_free(sim);
 }
 
-TEST("2", 5, a_syn_in_a_partition_is_lost_and_not_held) {
+TEST("faults", 5, a_syn_in_a_partition_is_lost_and_not_held) {
     connect_peers(1);
     sim_cut(sim, 2, 3, true);
     struct end *end = dial(2, 3);
@@ -206,7 +206,7 @@ TEST("2", 5, a_syn_in_a_partition_is_lost_and_not_held) {
     sim_free(sim);
 }
 
-TEST("2", 5, a_syn_ack_for_an_earlier_boot_gets_a_reset) {
+TEST("faults", 5, a_syn_ack_for_an_earlier_boot_gets_a_reset) {
     connect_peers(1);
     dial(2, 3);
     run_us(TURN_US);
@@ -218,7 +218,7 @@ TEST("2", 5, a_syn_ack_for_an_earlier_boot_gets_a_reset) {
     sim_free(sim);
 }
 
-TEST("2", 0, about_half_of_all_power_failures_are_silent) {
+TEST("faults", 0, about_half_of_all_power_failures_are_silent) {
     int silent = 0;
     connect_peers(1);
     for (int i = 0; i < 400; i++) {
@@ -254,7 +254,7 @@ static void expect_arrivals(int segments, uint64_t expected_ns) {
     assert_model(5, segments, arrivals.count);
 }
 
-RANDOM_TEST("2", 5, the_segments_of_the_worked_trace_arrive_as_the_lesson_shows) {
+RANDOM_TEST("faults", 5, the_segments_of_the_worked_trace_arrive_as_the_lesson_shows) {
     connect_peers(1);
     uint64_t start_ns = sim->now_ns;
     set_latency_us(300);

@@ -7,7 +7,7 @@
 
 enum { UPDATES = 32 };
 
-EXHAUSTIVE_TEST("3.1", 1, all_vectors_of_extreme_counters_compare_as_their_counters_do) {
+EXHAUSTIVE_TEST("leaderless.1", 1, all_vectors_of_extreme_counters_compare_as_their_counters_do) {
     static const uint32_t counters[] = {0, 1, UINT32_MAX};
     static const char *const orders[] = {"equal", "before", "after", "concurrent"};
     struct version_vector first, second;
@@ -93,7 +93,8 @@ static void check_cart(const struct cart *cart) {
     }
 }
 
-PROPERTY_TEST("3.3", 2, an_item_is_present_if_a_seen_add_was_not_observed_by_a_seen_remove, 500) {
+PROPERTY_TEST("leaderless.3", 2, an_item_is_present_if_a_seen_add_was_not_observed_by_a_seen_remove,
+              500) {
     struct cart cart;
     struct or_set old = {0};
     uint32_t old_seen = 0;
@@ -134,7 +135,7 @@ static unsigned draw_partition(struct cart *cart, unsigned coordinator, uint32_t
     return reached;
 }
 
-PROPERTY_TEST("3.5", 4, reads_and_writes_reach_exactly_the_replicas_that_they_can, 400) {
+PROPERTY_TEST("leaderless.5", 4, reads_and_writes_reach_exactly_the_replicas_that_they_can, 400) {
     struct cart cart;
     struct leaderless *store = &cart.store;
     struct or_set out = {.seen = {{9, 9, 9}}, .dots = {{9, 9, 9}}};

@@ -61,54 +61,54 @@ static const struct or_set with_milk = {.seen = {{1, 0, 0}}, .dots[MILK][A] = 1}
 
 #define VECTOR(a, b, c) ((struct version_vector){{a, b, c}})
 
-TEST("3.1", 1, a_vector_is_before_one_that_has_seen_more) {
+TEST("leaderless.1", 1, a_vector_is_before_one_that_has_seen_more) {
     expect_order(VECTOR(2, 1, 0), VECTOR(2, 1, 0), VERSION_EQUAL);
     expect_order(VECTOR(2, 1, 0), VECTOR(2, 1, 1), VERSION_BEFORE);
     expect_order(VECTOR(1, 1, 0), VECTOR(2, 1, 0), VERSION_BEFORE);
     expect_order(VECTOR(2, 3, 0), VECTOR(2, 1, 0), VERSION_AFTER);
 }
 
-TEST("3.1", 1, vectors_that_each_lack_an_update_are_concurrent) {
+TEST("leaderless.1", 1, vectors_that_each_lack_an_update_are_concurrent) {
     expect_order(VECTOR(5, 0, 0), VECTOR(1, 0, 1), VERSION_CONCURRENT);
     expect_order(VECTOR(1, 1, 1), VECTOR(2, 0, 1), VERSION_CONCURRENT);
 }
 
-TEST("3.2", 1, every_add_gets_the_next_dot_of_its_replica) {
+TEST("leaderless.2", 1, every_add_gets_the_next_dot_of_its_replica) {
     struct or_set set = updated(with_milk, B, OR_SET_ADD, TEA);
     expect_copy("B adds tea to milk(A1)", &set, "milk(A1) tea(B1) [A1 B1 C0]");
     set = updated(set, B, OR_SET_ADD, TEA);
     expect_copy("B adds tea a second time", &set, "milk(A1) tea(B2) [A1 B2 C0]");
 }
 
-TEST("3.2", 1, a_remove_counts_as_an_update) {
+TEST("leaderless.2", 1, a_remove_counts_as_an_update) {
     struct or_set set = updated(with_milk, A, OR_SET_REMOVE, MILK);
     expect_copy("A adds and removes milk", &set, "[A2 B0 C0]");
 }
 
-TEST("3.2", 2, a_remove_cancels_the_observed_adds_of_all_replicas) {
+TEST("leaderless.2", 2, a_remove_cancels_the_observed_adds_of_all_replicas) {
     struct or_set set = {.seen = {{2, 0, 1}}, .dots = {[MILK] = {1, 0, 1}, [TEA] = {2, 0, 0}}};
     set = updated(set, B, OR_SET_REMOVE, MILK);
     expect_copy("B removes milk from milk(A1 C1) tea(A2)", &set, "tea(A2) [A2 B1 C1]");
 }
 
-TEST("3.3", 2, a_merge_keeps_the_adds_of_both_sides) {
+TEST("leaderless.3", 2, a_merge_keeps_the_adds_of_both_sides) {
     expect_merge(updated(with_milk, A, OR_SET_ADD, EGGS), updated(with_milk, C, OR_SET_ADD, TEA),
                  "milk(A1) eggs(A2) tea(C1) [A2 B0 C1]");
 }
 
-TEST("3.3", 2, a_merge_does_not_bring_back_a_removed_item) {
+TEST("leaderless.3", 2, a_merge_does_not_bring_back_a_removed_item) {
     expect_merge(updated(with_milk, A, OR_SET_REMOVE, MILK), updated(with_milk, C, OR_SET_ADD, TEA),
                  "tea(C1) [A2 B0 C1]");
     expect_merge(updated(with_milk, B, OR_SET_REMOVE, MILK), with_milk, "[A1 B1 C0]");
 }
 
-TEST("3.3", 2, an_add_wins_over_a_concurrent_remove) {
+TEST("leaderless.3", 2, an_add_wins_over_a_concurrent_remove) {
     struct or_set removed = updated(with_milk, B, OR_SET_REMOVE, MILK);
     expect_merge(removed, updated(with_milk, C, OR_SET_ADD, MILK), "milk(C1) [A1 B1 C1]");
     expect_merge(removed, updated(with_milk, A, OR_SET_ADD, MILK), "milk(A2) [A2 B1 C0]");
 }
 
-TEST("3.3", 3, a_duplicated_or_late_copy_changes_nothing) {
+TEST("leaderless.3", 3, a_duplicated_or_late_copy_changes_nothing) {
     expect_merge(with_milk, with_milk, "milk(A1) [A1 B0 C0]");
     expect_merge(with_milk, updated(with_milk, A, OR_SET_ADD, MILK), "milk(A2) [A2 B0 C0]");
 }
@@ -163,7 +163,7 @@ static void run_random_history(uint64_t seed) {
     expect_merge(copies[A].set, bc, shown(&ab).chars);
 }
 
-RANDOM_TEST("3.3", 3, copies_converge_although_messages_are_lost_repeated_and_reordered) {
+RANDOM_TEST("leaderless.3", 3, copies_converge_although_messages_are_lost_repeated_and_reordered) {
     for (uint64_t round = 0; round < 200; round++)
         run_random_history(graded_seed(1) + round);
 }

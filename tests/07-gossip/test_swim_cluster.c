@@ -30,7 +30,7 @@ static void begin_cluster(uint64_t nodes, bool plain) {
     expect_agreement_within(60, "the cluster's first minute");
 }
 
-TEST("1", 1, every_node_finds_a_dead_one_by_its_own_pings) {
+TEST("suspicion", 1, every_node_finds_a_dead_one_by_its_own_pings) {
     begin_cluster(5, true);
     swim_world_stop(world, 3);
     expect_agreement_within(15, "node 3 has stopped");
@@ -39,7 +39,7 @@ TEST("1", 1, every_node_finds_a_dead_one_by_its_own_pings) {
     swim_world_free(world);
 }
 
-TEST("1", 2, nobody_is_suspected_because_one_link_is_cut) {
+TEST("suspicion", 2, nobody_is_suspected_because_one_link_is_cut) {
     begin_cluster(3, true);
     swim_world_cut(world, 1, 2);
     run_s(100);
@@ -48,7 +48,7 @@ TEST("1", 2, nobody_is_suspected_because_one_link_is_cut) {
     swim_world_free(world);
 }
 
-TEST("1", 2, a_node_that_gets_slower_and_slower_is_not_suspected) {
+TEST("suspicion", 2, a_node_that_gets_slower_and_slower_is_not_suspected) {
     begin_cluster(3, true);
     swim_world_set_delay(world, 3, 300 * NS_PER_MS);
     run_s(30);
@@ -59,7 +59,7 @@ TEST("1", 2, a_node_that_gets_slower_and_slower_is_not_suspected) {
     swim_world_free(world);
 }
 
-TEST("2", 6, a_node_that_is_suddenly_slow_is_suspected_and_objects_in_time) {
+TEST("gossip", 6, a_node_that_is_suddenly_slow_is_suspected_and_objects_in_time) {
     begin_cluster(5, false);
     swim_world_set_delay(world, 5, 700 * NS_PER_MS);
     run_s(60);
@@ -71,7 +71,7 @@ TEST("2", 6, a_node_that_is_suddenly_slow_is_suspected_and_objects_in_time) {
     swim_world_free(world);
 }
 
-TEST("2", 6, the_halves_of_a_partition_take_each_other_for_dead_and_find_each_other_again) {
+TEST("gossip", 6, the_halves_of_a_partition_take_each_other_for_dead_and_find_each_other_again) {
     begin_cluster(6, false);
     for (uint64_t pair = 0; pair < 9; pair++)
         swim_world_cut(world, 1 + pair / 3, 4 + pair % 3);
@@ -85,7 +85,7 @@ TEST("2", 6, the_halves_of_a_partition_take_each_other_for_dead_and_find_each_ot
     swim_world_free(world);
 }
 
-TEST("2", 6, a_node_that_restarts_at_another_address_is_found_there) {
+TEST("gossip", 6, a_node_that_restarts_at_another_address_is_found_there) {
     begin_cluster(6, false);
     swim_world_stop(world, 4);
     swim_world_move(world, 4);

@@ -44,7 +44,7 @@ static int ms_until_change(uint64_t id, uint64_t since_ns) {
 
 /* ---- the helper ----------------------------------------------------------------------------- */
 
-TEST("1.1", 0, a_helper_pings_the_target_and_says_who_wants_to_know) {
+TEST("suspicion.1", 0, a_helper_pings_the_target_and_says_who_wants_to_know) {
     begin_plain(3);
     struct swim_probe probe = {.prober = 2, .target = 3, .began_ns = 77 * NS_PER_MS};
     receive_from(2, SWIM_PING_REQUEST, probe);
@@ -52,7 +52,7 @@ TEST("1.1", 0, a_helper_pings_the_target_and_says_who_wants_to_know) {
     end();
 }
 
-TEST("1.1", 0, a_helper_that_does_not_know_the_target_does_nothing) {
+TEST("suspicion.1", 0, a_helper_that_does_not_know_the_target_does_nothing) {
     begin_plain(3);
     receive_from(2, SWIM_PING_REQUEST, (struct swim_probe){.prober = 2, .target = 9});
     expect(update.letter_count == 0, "asked to ping node 9, which it does not know, node 1 sends "
@@ -60,7 +60,7 @@ TEST("1.1", 0, a_helper_that_does_not_know_the_target_does_nothing) {
     end();
 }
 
-TEST("1.5", 2, a_helper_carries_the_ack_back_to_the_prober) {
+TEST("suspicion.5", 2, a_helper_carries_the_ack_back_to_the_prober) {
     begin_plain(3);
     struct swim_probe probe = {.prober = 2, .target = 3, .began_ns = 77 * NS_PER_MS};
     ack_from(3, probe);
@@ -68,7 +68,7 @@ TEST("1.5", 2, a_helper_carries_the_ack_back_to_the_prober) {
     end();
 }
 
-TEST("1.5", 0, an_ack_for_a_stranger_or_of_a_stranger_is_dropped) {
+TEST("suspicion.5", 0, an_ack_for_a_stranger_or_of_a_stranger_is_dropped) {
     begin_plain(3);
     ack_from(3, (struct swim_probe){.prober = 9, .target = 3});
     expect(update.letter_count == 0, "node 1 forwards an ack for node 9, which it does not know");
@@ -79,7 +79,7 @@ TEST("1.5", 0, an_ack_for_a_stranger_or_of_a_stranger_is_dropped) {
 
 /* ---- the prober ----------------------------------------------------------------------------- */
 
-TEST("1.4", 1, every_node_is_pinged_once_a_round) {
+TEST("suspicion.4", 1, every_node_is_pinged_once_a_round) {
     begin_plain(10);
     unsigned pings[11] = {0};
     for (unsigned round = 1; round <= 5; round++) {
@@ -96,7 +96,7 @@ TEST("1.4", 1, every_node_is_pinged_once_a_round) {
     end();
 }
 
-TEST("1.6", 1, a_ping_that_is_answered_costs_nothing_more) {
+TEST("suspicion.6", 1, a_ping_that_is_answered_costs_nothing_more) {
     begin_plain(10);
     struct swim_probe probe = next_probe();
     ack_from(probe.target, probe);
@@ -107,7 +107,7 @@ TEST("1.6", 1, a_ping_that_is_answered_costs_nothing_more) {
     end();
 }
 
-TEST("1.7", 2, without_an_answer_the_ping_is_repeated_and_three_others_are_asked) {
+TEST("suspicion.7", 2, without_an_answer_the_ping_is_repeated_and_three_others_are_asked) {
     begin_plain(10);
     struct swim_probe probe = next_probe();
     tick();
@@ -128,7 +128,7 @@ TEST("1.7", 2, without_an_answer_the_ping_is_repeated_and_three_others_are_asked
     end();
 }
 
-TEST("1.7", 2, help_is_asked_for_again_and_again_of_as_many_as_there_are) {
+TEST("suspicion.7", 2, help_is_asked_for_again_and_again_of_as_many_as_there_are) {
     begin_plain(3);
     struct swim_probe probe = next_probe();
     for (uint64_t attempt = 1; attempt <= 4; attempt++) {
@@ -142,7 +142,7 @@ TEST("1.7", 2, help_is_asked_for_again_and_again_of_as_many_as_there_are) {
     end();
 }
 
-TEST("1.7", 2, the_ack_that_one_helper_brings_is_enough) {
+TEST("suspicion.7", 2, the_ack_that_one_helper_brings_is_enough) {
     begin_plain(10);
     struct swim_probe probe = next_probe();
     tick();
@@ -152,7 +152,7 @@ TEST("1.7", 2, the_ack_that_one_helper_brings_is_enough) {
     end();
 }
 
-TEST("1.7", 2, an_ack_of_an_earlier_probe_proves_nothing) {
+TEST("suspicion.7", 2, an_ack_of_an_earlier_probe_proves_nothing) {
     begin_plain(10);
     struct swim_probe probe = next_probe();
     probe.began_ns -= NS_PER_S;
@@ -173,7 +173,7 @@ static void begin_alone_with_a_suspect(void) {
     step((struct swim_event){.type = SWIM_SEED, .record = &named});
 }
 
-TEST("1.2", 0, a_suspect_is_marked_with_the_time_since_which_it_is_silent) {
+TEST("suspicion.2", 0, a_suspect_is_marked_with_the_time_since_which_it_is_silent) {
     begin_alone_with_a_suspect();
     expect_health(3, NODE_SUSPECT, "after swim_suspect");
     expect(known(3)->silent_since_ns == now_ns,
@@ -182,7 +182,7 @@ TEST("1.2", 0, a_suspect_is_marked_with_the_time_since_which_it_is_silent) {
     end();
 }
 
-TEST("1.3", 3, a_suspect_is_pinged_too_and_that_does_not_change_its_time_to_object) {
+TEST("suspicion.3", 3, a_suspect_is_pinged_too_and_that_does_not_change_its_time_to_object) {
     begin_alone_with_a_suspect();
     uint64_t suspected_ns = now_ns;
     next_probe();
@@ -192,7 +192,7 @@ TEST("1.3", 3, a_suspect_is_pinged_too_and_that_does_not_change_its_time_to_obje
     end();
 }
 
-TEST("1.7", 3, a_silent_node_is_suspect_first_and_dead_later_and_silent_since_the_ping) {
+TEST("suspicion.7", 3, a_silent_node_is_suspect_first_and_dead_later_and_silent_since_the_ping) {
     begin_plain(2);
     uint64_t pinged_ns = next_probe().began_ns;
     ms_until_change(2, pinged_ns);
@@ -213,7 +213,7 @@ static void pause_for(uint64_t duration_ns) {
     step((struct swim_event){.type = SWIM_TICK});
 }
 
-TEST("1.8", 2, a_node_that_was_paused_itself_suspects_nobody_for_that) {
+TEST("suspicion.8", 2, a_node_that_was_paused_itself_suspects_nobody_for_that) {
     begin_plain(2);
     next_probe();
     pause_for(60 * NS_PER_S);
@@ -223,7 +223,7 @@ TEST("1.8", 2, a_node_that_was_paused_itself_suspects_nobody_for_that) {
     end();
 }
 
-TEST("1.8", 3, a_suspect_does_not_lose_the_time_in_which_we_were_paused) {
+TEST("suspicion.8", 3, a_suspect_does_not_lose_the_time_in_which_we_were_paused) {
     begin_plain(2);
     ms_until_change(2, next_probe().began_ns);
     pause_for(60 * NS_PER_S);
@@ -233,7 +233,7 @@ TEST("1.8", 3, a_suspect_does_not_lose_the_time_in_which_we_were_paused) {
     end();
 }
 
-TEST("1.8", 2, a_pause_gives_no_deadline_to_a_node_that_owes_no_answer) {
+TEST("suspicion.8", 2, a_pause_gives_no_deadline_to_a_node_that_owes_no_answer) {
     begin_plain(3);
     uint64_t idle = somebody_but(next_probe().target);
     pause_for(60 * NS_PER_S);
@@ -263,22 +263,22 @@ static void answer_forty_after(uint64_t delay_ns) {
         answer_after(delay_ns, next_probe());
 }
 
-TEST("1.7", 2, patience_is_a_period_however_good_the_link_is) {
+TEST("suspicion.7", 2, patience_is_a_period_however_good_the_link_is) {
     answer_forty_after(NS_PER_MS);
     expect_patience(next_probe(), 1000, 1000, "acks that took 1 ms");
 }
 
-TEST("1.7", 2, patience_grows_when_answers_are_slow) {
+TEST("suspicion.7", 2, patience_grows_when_answers_are_slow) {
     answer_forty_after(300 * NS_PER_MS);
     expect_patience(next_probe(), 2700, 2800, "acks that took 300 ms");
 }
 
-TEST("1.7", 2, an_answer_counts_for_half_a_period_at_most) {
+TEST("suspicion.7", 2, an_answer_counts_for_half_a_period_at_most) {
     answer_forty_after(900 * NS_PER_MS);
     expect_patience(next_probe(), 4500, 4700, "acks that took 900 ms");
 }
 
-TEST("1.7", 2, only_the_first_answer_to_a_probe_is_measured) {
+TEST("suspicion.7", 2, only_the_first_answer_to_a_probe_is_measured) {
     begin_plain(2);
     for (int i = 0; i < 40; i++) {
         struct swim_probe probe = next_probe();
@@ -288,7 +288,7 @@ TEST("1.7", 2, only_the_first_answer_to_a_probe_is_measured) {
     expect_patience(next_probe(), 1000, 1000, "acks that took 1 ms, and late copies of them,");
 }
 
-TEST("1.7", 2, an_answer_is_measured_also_when_the_next_probe_has_begun) {
+TEST("suspicion.7", 2, an_answer_is_measured_also_when_the_next_probe_has_begun) {
     begin_plain(2);
     struct swim_probe probe = next_probe();
     for (int i = 0; i < 40; i++) {
@@ -300,14 +300,14 @@ TEST("1.7", 2, an_answer_is_measured_also_when_the_next_probe_has_begun) {
     expect_patience(next_probe(), 4500, 4700, "acks that each came a whole period late");
 }
 
-TEST("1.7", 2, an_answer_to_a_probe_that_was_never_sent_is_not_measured) {
+TEST("suspicion.7", 2, an_answer_to_a_probe_that_was_never_sent_is_not_measured) {
     answer_forty_after(NS_PER_MS);
     for (uint64_t i = 1; i <= 10; i++)
         ack_from(2, (struct swim_probe){1, 2, now_ns + i * NS_PER_S});
     expect_patience(next_probe(), 1000, 1000, "fast acks, and acks of probes in the future,");
 }
 
-TEST("1.7", 2, one_slow_link_among_good_ones_gets_its_own_patience) {
+TEST("suspicion.7", 2, one_slow_link_among_good_ones_gets_its_own_patience) {
     begin_plain(10);
     struct swim_probe probe = next_probe();
     for (int i = 0; i < 300 || probe.target != 2; i++, probe = next_probe())
@@ -315,7 +315,7 @@ TEST("1.7", 2, one_slow_link_among_good_ones_gets_its_own_patience) {
     expect_patience(probe, 3400, 3700, "acks that took 400 ms on this link and 1 ms on others");
 }
 
-TEST("1.7", 2, a_link_that_was_never_tried_gets_the_patience_of_the_others) {
+TEST("suspicion.7", 2, a_link_that_was_never_tried_gets_the_patience_of_the_others) {
     begin_plain(40);
     for (int i = 0; i < 30; i++)
         answer_after(400 * NS_PER_MS, next_probe());

@@ -196,7 +196,7 @@ static void excuse_silence(uint64_t lost_ns) {
     }
 }
 
-PROPERTY_TEST("1", 2, every_call_changes_exactly_the_fields_that_its_contract_names, 300) {
+PROPERTY_TEST("suspicion", 2, every_call_changes_exactly_the_fields_that_its_contract_names, 300) {
     static const uint64_t periods[] = {NS_PER_S, 1000, 60 * NS_PER_S};
     uint64_t period_ns = draw_from(periods);
     open_core(2 + draw_below(NODES_MAX - 1), period_ns);
@@ -244,7 +244,7 @@ static void probe_node_3(void) {
     probe_next();
 }
 
-RANDOM_TEST("1", 2, the_probes_of_the_worked_trace_go_as_the_lesson_shows) {
+RANDOM_TEST("suspicion", 2, the_probes_of_the_worked_trace_go_as_the_lesson_shows) {
     open_core(3, NS_PER_S);
     probe_node_3();
     expect_row(NODE_ALIVE, 0, 200, 1000);

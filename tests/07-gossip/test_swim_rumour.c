@@ -13,7 +13,7 @@ static void expect_incarnation(uint64_t incarnation, const char *when) {
 
 /* ---- of others ------------------------------------------------------------------------------ */
 
-TEST("2.1", 0, the_suspicion_of_another_node_becomes_ours) {
+TEST("gossip.1", 0, the_suspicion_of_another_node_becomes_ours) {
     begin(3);
     hear(entry(3, NODE_SUSPECT, 1));
     expect_health(3, NODE_SUSPECT, "after receiving \"3 suspect/1\" while it had \"3 alive/1\"");
@@ -21,7 +21,7 @@ TEST("2.1", 0, the_suspicion_of_another_node_becomes_ours) {
     end();
 }
 
-TEST("2.1", 5, good_news_of_the_same_incarnation_clears_no_suspect) {
+TEST("gossip.1", 5, good_news_of_the_same_incarnation_clears_no_suspect) {
     begin(3);
     hear(entry(3, NODE_SUSPECT, 1));
     struct node_entry same = entry(3, NODE_ALIVE, 1);
@@ -31,7 +31,7 @@ TEST("2.1", 5, good_news_of_the_same_incarnation_clears_no_suspect) {
     end();
 }
 
-TEST("2.1", 5, a_later_incarnation_clears_a_suspect) {
+TEST("gossip.1", 5, a_later_incarnation_clears_a_suspect) {
     begin(3);
     hear(entry(3, NODE_SUSPECT, 1));
     hear(entry(3, NODE_ALIVE, 2));
@@ -40,7 +40,7 @@ TEST("2.1", 5, a_later_incarnation_clears_a_suspect) {
     end();
 }
 
-TEST("2.1", 6, a_suspicion_that_comes_after_its_refutation_is_ignored) {
+TEST("gossip.1", 6, a_suspicion_that_comes_after_its_refutation_is_ignored) {
     begin(3);
     hear(entry(3, NODE_ALIVE, 2));
     hear(entry(3, NODE_SUSPECT, 1));
@@ -48,7 +48,7 @@ TEST("2.1", 6, a_suspicion_that_comes_after_its_refutation_is_ignored) {
     end();
 }
 
-TEST("2.1", 3, death_is_not_taken_on_hearsay_however_often_it_is_said) {
+TEST("gossip.1", 3, death_is_not_taken_on_hearsay_however_often_it_is_said) {
     begin(3);
     for (int i = 0; i < 3; i++)
         hear(entry(3, NODE_DEAD, 1));
@@ -57,7 +57,7 @@ TEST("2.1", 3, death_is_not_taken_on_hearsay_however_often_it_is_said) {
     end();
 }
 
-TEST("2", 3, a_repeated_suspicion_gives_no_more_time_but_a_new_one_does) {
+TEST("gossip", 3, a_repeated_suspicion_gives_no_more_time_but_a_new_one_does) {
     begin(4);
     hear(entry(3, NODE_SUSPECT, 1));
     hear(entry(4, NODE_SUSPECT, 1));
@@ -80,14 +80,14 @@ static void begin_with_node_3_dead(void) {
     expect_health(3, NODE_DEAD, "after 5 s without a refutation");
 }
 
-TEST("2", 6, a_later_incarnation_brings_a_dead_node_back) {
+TEST("gossip", 6, a_later_incarnation_brings_a_dead_node_back) {
     begin_with_node_3_dead();
     hear(entry(3, NODE_ALIVE, 2));
     expect_health(3, NODE_ALIVE, "after receiving \"3 alive/2\" while it had \"3 dead/1\"");
     end();
 }
 
-TEST("2", 0, bad_news_brings_no_dead_node_back) {
+TEST("gossip", 0, bad_news_brings_no_dead_node_back) {
     begin_with_node_3_dead();
     hear(entry(3, NODE_SUSPECT, 1));
     hear(entry(3, NODE_SUSPECT, 2));
@@ -95,7 +95,7 @@ TEST("2", 0, bad_news_brings_no_dead_node_back) {
     end();
 }
 
-TEST("2.1", 6, an_incarnation_that_could_not_be_overruled_is_not_believed) {
+TEST("gossip.1", 6, an_incarnation_that_could_not_be_overruled_is_not_believed) {
     begin(3);
     hear(entry(3, NODE_DEAD, UINT64_MAX));
     hear(entry(1, NODE_DEAD, UINT64_MAX));
@@ -109,7 +109,7 @@ TEST("2.1", 6, an_incarnation_that_could_not_be_overruled_is_not_believed) {
 
 /* ---- of ourselves --------------------------------------------------------------------------- */
 
-TEST("2.2", 6, a_suspected_node_objects) {
+TEST("gossip.2", 6, a_suspected_node_objects) {
     begin(2);
     hear(entry(1, NODE_SUSPECT, 1));
     expect_incarnation(2, "after receiving \"1 suspect/1\"");
@@ -118,7 +118,7 @@ TEST("2.2", 6, a_suspected_node_objects) {
     end();
 }
 
-TEST("2.2", 4, a_node_objects_to_a_suspicion_only_once) {
+TEST("gossip.2", 4, a_node_objects_to_a_suspicion_only_once) {
     begin(2);
     hear(entry(1, NODE_SUSPECT, 1));
     hear(entry(1, NODE_SUSPECT, 2));
@@ -127,21 +127,21 @@ TEST("2.2", 4, a_node_objects_to_a_suspicion_only_once) {
     end();
 }
 
-TEST("2.2", 0, a_node_does_not_object_to_its_own_words) {
+TEST("gossip.2", 0, a_node_does_not_object_to_its_own_words) {
     begin(2);
     hear(*swim_self(swim));
     expect_incarnation(1, "after receiving \"1 alive/1\", which is what it says itself");
     end();
 }
 
-TEST("2.2", 6, a_node_that_has_restarted_overtakes_its_earlier_life_at_once) {
+TEST("gossip.2", 6, a_node_that_has_restarted_overtakes_its_earlier_life_at_once) {
     begin(2);
     hear(entry(1, NODE_DEAD, 7));
     expect_incarnation(8, "after restarting and receiving \"1 dead/7\"");
     end();
 }
 
-TEST("2.2", 6, a_node_overrules_a_record_of_its_earlier_life_that_calls_it_alive) {
+TEST("gossip.2", 6, a_node_overrules_a_record_of_its_earlier_life_that_calls_it_alive) {
     begin(2);
     struct node_entry earlier_life = entry(1, NODE_ALIVE, 1);
     earlier_life.edition = 500;
@@ -154,7 +154,7 @@ TEST("2.2", 6, a_node_overrules_a_record_of_its_earlier_life_that_calls_it_alive
 
 /* ---- telling -------------------------------------------------------------------------------- */
 
-TEST("2.3", 6, a_suspected_node_objects_in_its_very_answer) {
+TEST("gossip.3", 6, a_suspected_node_objects_in_its_very_answer) {
     begin(2);
     hear_in_ping(entry(1, NODE_SUSPECT, 1));
     expect(answer_says_of(1)->incarnation == 2, "the ack says \"1 alive/%d\", not \"1 alive/2\"",
@@ -162,7 +162,7 @@ TEST("2.3", 6, a_suspected_node_objects_in_its_very_answer) {
     end();
 }
 
-TEST("2.3", 0, news_rides_on_the_next_message) {
+TEST("gossip.3", 0, news_rides_on_the_next_message) {
     begin(3);
     hear_in_ping(entry(3, NODE_SUSPECT, 1));
     expect(answer_says_of(3), "node 1 has just begun to suspect node 3, and its ack to node 2 does "
@@ -170,7 +170,7 @@ TEST("2.3", 0, news_rides_on_the_next_message) {
     end();
 }
 
-TEST("2.3", 7, a_message_has_few_rumours_and_each_is_told_equally_often_and_then_no_more) {
+TEST("gossip.3", 7, a_message_has_few_rumours_and_each_is_told_equally_often_and_then_no_more) {
     begin(32);
     unsigned told[33] = {0};
     for (uint64_t id = 3; id <= 32; id++)
@@ -191,7 +191,7 @@ TEST("2.3", 7, a_message_has_few_rumours_and_each_is_told_equally_often_and_then
     end();
 }
 
-TEST("2.3", 7, the_rumour_that_was_told_least_often_goes_first) {
+TEST("gossip.3", 7, the_rumour_that_was_told_least_often_goes_first) {
     for (uint64_t newest = 3; newest <= 12; newest += 9) {
         begin(12);
         for (uint64_t id = 3; id <= 12; id++) {
@@ -207,7 +207,7 @@ TEST("2.3", 7, the_rumour_that_was_told_least_often_goes_first) {
     }
 }
 
-TEST("2.3", 6, a_suspect_is_told_by_whoever_talks_to_it_however_old_the_rumour_is) {
+TEST("gossip.3", 6, a_suspect_is_told_by_whoever_talks_to_it_however_old_the_rumour_is) {
     begin(3);
     hear(entry(3, NODE_SUSPECT, 1));
     for (int i = 0; i < 20; i++)
@@ -218,7 +218,7 @@ TEST("2.3", 6, a_suspect_is_told_by_whoever_talks_to_it_however_old_the_rumour_i
     end();
 }
 
-TEST("2.3", 7, no_node_is_named_twice_in_a_message) {
+TEST("gossip.3", 7, no_node_is_named_twice_in_a_message) {
     begin(3);
     hear(entry(3, NODE_SUSPECT, 1));
     ping_from(entry(3, NODE_ALIVE, 1));
@@ -228,7 +228,7 @@ TEST("2.3", 7, no_node_is_named_twice_in_a_message) {
     end();
 }
 
-TEST("2.3", 6, a_node_that_has_restarted_is_told_of_its_earlier_life_where_it_lives_now) {
+TEST("gossip.3", 6, a_node_that_has_restarted_is_told_of_its_earlier_life_where_it_lives_now) {
     begin(3);
     hear(entry(3, NODE_ALIVE, 5));
     struct node_entry reborn = entry(3, NODE_ALIVE, 1);
@@ -244,7 +244,7 @@ TEST("2.3", 6, a_node_that_has_restarted_is_told_of_its_earlier_life_where_it_li
     end();
 }
 
-TEST("2.3", 7, a_dead_node_is_told_of_its_death_and_no_telling_is_spent_on_it) {
+TEST("gossip.3", 7, a_dead_node_is_told_of_its_death_and_no_telling_is_spent_on_it) {
     begin_with_node_3_dead();
     hear(entry(4, NODE_ALIVE, 1));
     ping_from(entry(3, NODE_ALIVE, 1));
@@ -255,7 +255,7 @@ TEST("2.3", 7, a_dead_node_is_told_of_its_death_and_no_telling_is_spent_on_it) {
     end();
 }
 
-TEST("2.3", 0, a_node_that_only_our_owner_has_named_is_not_told_of_incarnation_0) {
+TEST("gossip.3", 0, a_node_that_only_our_owner_has_named_is_not_told_of_incarnation_0) {
     begin(2);
     struct node_record named = entry(3, NODE_ALIVE, 0).record;
     step((struct swim_event){.type = SWIM_SEED, .record = &named});
@@ -265,7 +265,7 @@ TEST("2.3", 0, a_node_that_only_our_owner_has_named_is_not_told_of_incarnation_0
     end();
 }
 
-TEST("2.3", 0, a_stranger_that_is_not_let_in_is_answered_all_the_same) {
+TEST("gossip.3", 0, a_stranger_that_is_not_let_in_is_answered_all_the_same) {
     begin(2);
     ping_from(entry(7, NODE_ALIVE, UINT64_MAX));
     expect(sent(SWIM_ACK) && !known(7),
@@ -273,7 +273,7 @@ TEST("2.3", 0, a_stranger_that_is_not_let_in_is_answered_all_the_same) {
     end();
 }
 
-TEST("2.3", 7, a_new_load_is_noted_but_is_no_news_and_an_old_one_is_ignored) {
+TEST("gossip.3", 7, a_new_load_is_noted_but_is_no_news_and_an_old_one_is_ignored) {
     begin(3);
     struct node_entry busy = entry(3, NODE_ALIVE, 1), earlier = busy;
     busy.edition = 1;

@@ -21,7 +21,7 @@ static void set_entry(struct swim_member *member, enum node_health health, uint6
     member->seeded = incarnation == 0;
 }
 
-EXHAUSTIVE_TEST("2.1", 5, every_update_has_the_effect_that_the_table_prescribes) {
+EXHAUSTIVE_TEST("gossip.1", 5, every_update_has_the_effect_that_the_table_prescribes) {
     enum node_health ours = draw_from(healths), theirs = draw_from(healths);
     uint64_t had = ours != NODE_ALIVE && draw_bool() ? 0 : draw_from(incarnations);
     uint64_t heard = draw_from(incarnations);
@@ -50,7 +50,8 @@ EXHAUSTIVE_TEST("2.1", 5, every_update_has_the_effect_that_the_table_prescribes)
     end();
 }
 
-EXHAUSTIVE_TEST("2.2", 6, a_node_overrides_every_update_with_the_smallest_incarnation_that_does) {
+EXHAUSTIVE_TEST("gossip.2", 6,
+                a_node_overrides_every_update_with_the_smallest_incarnation_that_does) {
     struct node_entry rumour = entry(1, draw_from(healths), 0);
     uint64_t own = draw_from(incarnations);
     rumour.incarnation = draw_from(incarnations);
@@ -112,7 +113,7 @@ static void check_updates(const struct node_entry *news, size_t count, const str
     assert_model(7, available < SWIM_RUMOURS_MAX ? available : SWIM_RUMOURS_MAX, updates_sent);
 }
 
-PROPERTY_TEST("2.3", 7, a_message_has_its_fixed_entries_and_then_the_freshest_updates, 400) {
+PROPERTY_TEST("gossip.3", 7, a_message_has_its_fixed_entries_and_then_the_freshest_updates, 400) {
     struct swim_member before[NODES_MAX + 1];
     struct node_entry news[SWIM_NEWS_MAX];
     uint64_t nodes = 2 + draw_below(NODES_MAX - 1);
@@ -145,7 +146,7 @@ static void expect_row(enum node_health health, uint64_t incarnation, unsigned t
 }
 
 /* With the roles of nodes 1 and 2 exchanged. */
-RANDOM_TEST("2.3", 7, the_entry_of_the_worked_trace_changes_as_the_lesson_shows) {
+RANDOM_TEST("gossip.3", 7, the_entry_of_the_worked_trace_changes_as_the_lesson_shows) {
     struct node_entry news[SWIM_NEWS_MAX];
     begin(3);
     expect_row(NODE_ALIVE, 1, 0);

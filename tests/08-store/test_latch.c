@@ -27,7 +27,7 @@ static void let_go(struct latches *latches, struct holder *holder) {
 
 /* ---- who has to wait ------------------------------------------------------------------------- */
 
-TEST("2.1", 1, a_writer_shares_its_key_with_nobody) {
+TEST("locks.1", 1, a_writer_shares_its_key_with_nobody) {
     static const char *const names[] = {
         [SPAN_READ] = "a reader of k", [SPAN_WRITE] = "a writer of k"};
     static const enum span_access pairs[][2] = {
@@ -45,7 +45,7 @@ TEST("2.1", 1, a_writer_shares_its_key_with_nobody) {
 }
 
 /* So many that the search cannot step over all readers, whatever shape the tree has. */
-TEST("2.1", 0, readers_share_a_key_and_writers_of_other_keys_are_not_in_their_way) {
+TEST("locks.1", 0, readers_share_a_key_and_writers_of_other_keys_are_not_in_their_way) {
     static const char *const keys[] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
     struct latches latches;
     struct holder first[ARRAY_LEN(keys)], second[ARRAY_LEN(keys)];
@@ -62,7 +62,7 @@ TEST("2.1", 0, readers_share_a_key_and_writers_of_other_keys_are_not_in_their_wa
     }
 }
 
-TEST("2.1", 1, a_range_ends_before_its_end) {
+TEST("locks.1", 1, a_range_ends_before_its_end) {
     struct latches latches;
     struct holder range, at_end, last, before;
     latches_init(&latches);
@@ -75,7 +75,7 @@ TEST("2.1", 1, a_range_ends_before_its_end) {
     expect_waiting(&last, "a writer of czz", "a writer has all of [b, d)");
 }
 
-TEST("2.1", 0, the_latches_of_one_guard_do_not_conflict_with_each_other) {
+TEST("locks.1", 0, the_latches_of_one_guard_do_not_conflict_with_each_other) {
     struct latches latches;
     struct holder both = {0};
     latches_init(&latches);
@@ -86,7 +86,7 @@ TEST("2.1", 0, the_latches_of_one_guard_do_not_conflict_with_each_other) {
 
 /* ---- who is next ----------------------------------------------------------------------------- */
 
-TEST("2.2", 1, a_writer_waits_for_all_readers_of_its_key) {
+TEST("locks.2", 1, a_writer_waits_for_all_readers_of_its_key) {
     struct latches latches;
     struct holder a, b, writer;
     latches_init(&latches);
@@ -99,7 +99,7 @@ TEST("2.2", 1, a_writer_waits_for_all_readers_of_its_key) {
     expect_granted(&writer, "a writer of k", "both readers have released their latches");
 }
 
-TEST("2.2", 2, a_reader_does_not_overtake_a_writer_that_waits) {
+TEST("locks.2", 2, a_reader_does_not_overtake_a_writer_that_waits) {
     struct latches latches;
     struct holder first, writer, late;
     latches_init(&latches);
@@ -114,7 +114,7 @@ TEST("2.2", 2, a_reader_does_not_overtake_a_writer_that_waits) {
     expect_granted(&late, "a reader of k", "the writer has released its latch");
 }
 
-TEST("2.2", 2, one_that_gives_up_waiting_frees_those_behind_it_and_nobody_ahead) {
+TEST("locks.2", 2, one_that_gives_up_waiting_frees_those_behind_it_and_nobody_ahead) {
     struct latches latches;
     struct holder first, second, quitter, late;
     latches_init(&latches);
@@ -130,7 +130,7 @@ TEST("2.2", 2, one_that_gives_up_waiting_frees_those_behind_it_and_nobody_ahead)
         fail_msg("one guard waits, but latches->waiting says %zu", latches.waiting);
 }
 
-TEST("2.2", 0, everybody_in_a_range_is_granted_when_its_writer_lets_go) {
+TEST("locks.2", 0, everybody_in_a_range_is_granted_when_its_writer_lets_go) {
     static const char *const keys[] = {"e", "b", "h", "c", "g", "d", "f", "i"};
     struct latches latches;
     struct holder range, points[ARRAY_LEN(keys)];

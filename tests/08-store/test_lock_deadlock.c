@@ -4,7 +4,7 @@
 #include "harness.h"
 #include "lock_desk.h"
 
-TEST("2.3", 2, a_cycle_of_two_is_refused_to_the_one_who_closes_it) {
+TEST("locks.3", 2, a_cycle_of_two_is_refused_to_the_one_who_closes_it) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -14,7 +14,7 @@ TEST("2.3", 2, a_cycle_of_two_is_refused_to_the_one_who_closes_it) {
     desk_close(&desk);
 }
 
-TEST("2.3", 2, a_cycle_of_three_is_refused) {
+TEST("locks.3", 2, a_cycle_of_three_is_refused) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -26,7 +26,7 @@ TEST("2.3", 2, a_cycle_of_three_is_refused) {
     desk_close(&desk);
 }
 
-TEST("2.3", 2, a_cycle_through_any_wait_of_a_transaction_is_refused) {
+TEST("locks.3", 2, a_cycle_through_any_wait_of_a_transaction_is_refused) {
     for (uint64_t closer = 2; closer <= 3; closer++) {
         struct desk desk;
         desk_open(&desk, 100);
@@ -40,7 +40,7 @@ TEST("2.3", 2, a_cycle_through_any_wait_of_a_transaction_is_refused) {
     }
 }
 
-TEST("2.3", 0, a_chain_of_waiters_is_no_cycle) {
+TEST("locks.3", 0, a_chain_of_waiters_is_no_cycle) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -55,7 +55,7 @@ TEST("2.3", 0, a_chain_of_waiters_is_no_cycle) {
     desk_close(&desk);
 }
 
-TEST("2.3", 2, a_cycle_through_a_place_in_a_queue_is_refused) {
+TEST("locks.3", 2, a_cycle_through_a_place_in_a_queue_is_refused) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -66,7 +66,7 @@ TEST("2.3", 2, a_cycle_through_a_place_in_a_queue_is_refused) {
     desk_close(&desk);
 }
 
-TEST("2.3", 0, nobody_waits_for_those_behind_it_in_a_queue) {
+TEST("locks.3", 0, nobody_waits_for_those_behind_it_in_a_queue) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -79,7 +79,7 @@ TEST("2.3", 0, nobody_waits_for_those_behind_it_in_a_queue) {
     desk_close(&desk);
 }
 
-TEST("2.3", 2, a_queue_reached_at_two_places_is_searched_up_to_the_later) {
+TEST("locks.3", 2, a_queue_reached_at_two_places_is_searched_up_to_the_later) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 6, "k1");

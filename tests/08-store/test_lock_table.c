@@ -23,7 +23,7 @@ static void release(struct desk *desk, uint64_t txn) {
     lock_table_release(desk->table, desk_id(txn), 0);
 }
 
-TEST("2.4", 0, a_lock_that_nobody_waits_for_goes_away) {
+TEST("locks.4", 0, a_lock_that_nobody_waits_for_goes_away) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "k");
@@ -35,7 +35,7 @@ TEST("2.4", 0, a_lock_that_nobody_waits_for_goes_away) {
     desk_close(&desk);
 }
 
-TEST("2.4", 1, a_lock_passes_along_its_queue_in_order) {
+TEST("locks.4", 1, a_lock_passes_along_its_queue_in_order) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "k");
@@ -51,7 +51,7 @@ TEST("2.4", 1, a_lock_passes_along_its_queue_in_order) {
     desk_close(&desk);
 }
 
-TEST("2.4", 0, every_request_of_the_new_holder_is_answered) {
+TEST("locks.4", 0, every_request_of_the_new_holder_is_answered) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "k");
@@ -65,7 +65,7 @@ TEST("2.4", 0, every_request_of_the_new_holder_is_answered) {
     desk_close(&desk);
 }
 
-TEST("2.4", 0, a_silent_holder_loses_its_locks_and_a_waiter_does_not_lose_its_place) {
+TEST("locks.4", 0, a_silent_holder_loses_its_locks_and_a_waiter_does_not_lose_its_place) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "k");
@@ -82,7 +82,7 @@ TEST("2.4", 0, a_silent_holder_loses_its_locks_and_a_waiter_does_not_lose_its_pl
     desk_close(&desk);
 }
 
-TEST("2", 0, trying_never_queues) {
+TEST("locks", 0, trying_never_queues) {
     struct desk desk;
     desk_open(&desk, 1);
     assert_status(STATUS_OK, lock_table_try(desk.table, desk_id(1), SLICE_LITERAL("k"), 0));
@@ -94,7 +94,7 @@ TEST("2", 0, trying_never_queues) {
     desk_close(&desk);
 }
 
-TEST("2", 0, long_keys_fill_the_table_sooner) {
+TEST("locks", 0, long_keys_fill_the_table_sooner) {
     static uint8_t key[LOCK_KEY_BYTES_MAX / 16];
     struct slice slice = slice_of(key, sizeof(key));
     struct desk desk;
@@ -107,7 +107,7 @@ TEST("2", 0, long_keys_fill_the_table_sooner) {
     desk_close(&desk);
 }
 
-TEST("2", 0, release_ends_the_waits_of_the_transaction) {
+TEST("locks", 0, release_ends_the_waits_of_the_transaction) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "k");
@@ -118,7 +118,7 @@ TEST("2", 0, release_ends_the_waits_of_the_transaction) {
     desk_close(&desk);
 }
 
-TEST("2", 0, clear_drops_everything_and_tells_who_waits) {
+TEST("locks", 0, clear_drops_everything_and_tells_who_waits) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -134,7 +134,7 @@ TEST("2", 0, clear_drops_everything_and_tells_who_waits) {
     desk_close(&desk);
 }
 
-TEST("2", 1, the_victim_of_a_deadlock_lets_go_and_the_other_goes_on) {
+TEST("locks", 1, the_victim_of_a_deadlock_lets_go_and_the_other_goes_on) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "a");
@@ -147,7 +147,7 @@ TEST("2", 1, the_victim_of_a_deadlock_lets_go_and_the_other_goes_on) {
     desk_close(&desk);
 }
 
-TEST("2", 1, sixty_four_transactions_take_turns_at_one_row) {
+TEST("locks", 1, sixty_four_transactions_take_turns_at_one_row) {
     struct desk desk;
     desk_open(&desk, 100);
     desk_takes(&desk, 1, "hot");
@@ -160,7 +160,7 @@ TEST("2", 1, sixty_four_transactions_take_turns_at_one_row) {
     desk_close(&desk);
 }
 
-RANDOM_TEST("2", 2, random_requests_never_end_with_everyone_waiting) {
+RANDOM_TEST("locks", 2, random_requests_never_end_with_everyone_waiting) {
     enum { TXNS = 8, KEYS = 5, STEPS = 20000 };
     static const char *const keys[KEYS] = {"a", "b", "c", "d", "e"};
     struct desk desk;

@@ -85,7 +85,7 @@ static void release(struct latch_model *model, size_t i) {
     check_guards(model);
 }
 
-RANDOM_TEST("2.2", 2, the_guards_of_the_worked_trace_have_the_blockers_that_the_lesson_shows) {
+RANDOM_TEST("locks.2", 2, the_guards_of_the_worked_trace_have_the_blockers_that_the_lesson_shows) {
     static const size_t blockers[][2] = {{2, 1}, {1, 1}, {0, 1}, {0, 0}}; /* of C and D */
     struct latch_model model = {0};
     latches_init(&model.latches);
@@ -100,7 +100,7 @@ RANDOM_TEST("2.2", 2, the_guards_of_the_worked_trace_have_the_blockers_that_the_
     }
 }
 
-PROPERTY_TEST("2.2", 2, a_guard_waits_for_exactly_the_earlier_latches_that_conflict, 300) {
+PROPERTY_TEST("locks.2", 2, a_guard_waits_for_exactly_the_earlier_latches_that_conflict, 300) {
     struct latch_model model = {0};
     latches_init(&model.latches);
     while (draw_more(model.count, GUARDS)) {
@@ -218,7 +218,7 @@ static void check_locks(const struct lock_model *model) {
     assert_model(1, waiting, lock_table_waiters(table));
 }
 
-PROPERTY_TEST("2.4", 2, a_request_is_rejected_exactly_if_it_would_close_a_cycle, 500) {
+PROPERTY_TEST("locks.4", 2, a_request_is_rejected_exactly_if_it_would_close_a_cycle, 500) {
     const uint64_t late_ns = UINT64_C(1) << 40;
     struct lock_model model = {0};
     desk_open(&model.desk, KEYS);

@@ -6,7 +6,7 @@
 
 /* ---- cas ------------------------------------------------------------------------------------- */
 
-TEST("1.3", 0, a_cas_writes_if_the_key_holds_what_it_expects) {
+TEST("evaluation.3", 0, a_cas_writes_if_the_key_holds_what_it_expects) {
     struct box box;
     start(&box);
     if (run(&box, PLAIN_CAS, "", "granite").refused)
@@ -18,7 +18,7 @@ TEST("1.3", 0, a_cas_writes_if_the_key_holds_what_it_expects) {
     box_stop(&box);
 }
 
-TEST("1.3", 0, a_cas_that_expects_something_else_is_refused_and_told_what_is_there) {
+TEST("evaluation.3", 0, a_cas_that_expects_something_else_is_refused_and_told_what_is_there) {
     struct box box;
     start(&box);
     if (!run(&box, PLAIN_CAS, "slate", "chalk").refused)
@@ -33,13 +33,13 @@ TEST("1.3", 0, a_cas_that_expects_something_else_is_refused_and_told_what_is_the
     box_stop(&box);
 }
 
-TEST("1.3", 5, refused_cas_is_answered_only_by_who_still_leads) {
+TEST("evaluation.3", 5, refused_cas_is_answered_only_by_who_still_leads) {
     expect_no_answer_without_proof(PLAIN_CAS, "stone", "a rejected cas");
     expect_no_answer_without_proof(PLAIN_CAS, NULL,
                                    "a cas that was rejected because its key is missing");
 }
 
-TEST("1.3", 0, a_cas_is_evaluated_again_when_the_engine_would_block) {
+TEST("evaluation.3", 0, a_cas_is_evaluated_again_when_the_engine_would_block) {
     count_on_a_slow_disk(PLAIN_CAS, "a cas");
 }
 
@@ -58,7 +58,7 @@ static void tell_all(struct box *box, struct told *told, size_t count, uint32_t 
                  box->open);
 }
 
-TEST("2", 0, of_two_cas_that_expect_the_same_one_is_refused) {
+TEST("locks", 0, of_two_cas_that_expect_the_same_one_is_refused) {
     struct box box;
     struct told told[2];
     start(&box);
@@ -70,7 +70,7 @@ TEST("2", 0, of_two_cas_that_expect_the_same_one_is_refused) {
     box_stop(&box);
 }
 
-TEST("2", 0, fifty_clients_add_one_and_the_counter_grows_by_fifty) {
+TEST("locks", 0, fifty_clients_add_one_and_the_counter_grows_by_fifty) {
     enum { COUNT = 50 };
     struct box box;
     struct told adds[COUNT];

@@ -2,7 +2,7 @@
 #include "harness.h"
 #include "store_fixture.h"
 
-TEST("1.1", 0, the_writes_of_a_committed_entry_go_into_the_batch) {
+TEST("evaluation.1", 0, the_writes_of_a_committed_entry_go_into_the_batch) {
     struct box box;
     box_start(&box, NULL, 0);
     size_t count = box_apply_entry(&box, 1, 1, 0);
@@ -10,7 +10,7 @@ TEST("1.1", 0, the_writes_of_a_committed_entry_go_into_the_batch) {
     box_stop(&box);
 }
 
-TEST("1.1", 4, an_entry_that_was_evaluated_in_another_term_writes_nothing) {
+TEST("evaluation.1", 4, an_entry_that_was_evaluated_in_another_term_writes_nothing) {
     struct box box;
     box_start(&box, NULL, 0);
     if (box_apply_entry(&box, 1, 2, 0) != 0)
@@ -19,7 +19,7 @@ TEST("1.1", 4, an_entry_that_was_evaluated_in_another_term_writes_nothing) {
     box_stop(&box);
 }
 
-TEST("1.1", 0, the_store_takes_note_of_an_entry_only_if_it_takes_effect) {
+TEST("evaluation.1", 0, the_store_takes_note_of_an_entry_only_if_it_takes_effect) {
     struct box box;
     box_start(&box, NULL, 0);
     (void)box_apply_entry(&box, 1, 1, 10);
@@ -33,7 +33,7 @@ TEST("1.1", 0, the_store_takes_note_of_an_entry_only_if_it_takes_effect) {
     box_stop(&box);
 }
 
-TEST("1.1", 0, an_entry_whose_writes_are_cut_short_is_corruption) {
+TEST("evaluation.1", 0, an_entry_whose_writes_are_cut_short_is_corruption) {
     struct box box;
     box_start(&box, NULL, 0);
     struct write_batch batch;

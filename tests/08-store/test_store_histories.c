@@ -122,10 +122,10 @@ static void try_histories(const char *step, bool overlap) {
     }
 }
 
-RANDOM_TEST("1", 0, clients_that_read_and_then_cas_in_turn_lose_no_update) {
-    try_histories("1", false);
+RANDOM_TEST("evaluation", 0, clients_that_read_and_then_cas_in_turn_lose_no_update) {
+    try_histories("evaluation", false);
 }
 
-RANDOM_TEST("2", 0, clients_that_read_and_then_cas_at_the_same_time_lose_no_update) {
-    try_histories("2", true);
+RANDOM_TEST("locks", 0, clients_that_read_and_then_cas_at_the_same_time_lose_no_update) {
+    try_histories("locks", true);
 }

@@ -14,7 +14,7 @@
 
 enum { TURNS = 5 /* more than any command needs when nothing is held back */, CMD_SCRIPTED = 105 };
 
-PROPERTY_TEST("1.1", 4, an_entry_adds_its_writes_only_in_the_term_of_its_evaluation, 60) {
+PROPERTY_TEST("evaluation.1", 4, an_entry_adds_its_writes_only_in_the_term_of_its_evaluation, 60) {
     Cairn__StoreEntry message = CAIRN__STORE_ENTRY__INIT;
     struct write_batch writes, batch;
     struct buf payload = BUF_INIT, expected = BUF_INIT;
@@ -97,7 +97,7 @@ static enum status evaluate_scripted(struct evaluation *evaluation, struct error
     return script->status == STATUS_OK ? STATUS_OK : error_set(error, script->status, "scripted");
 }
 
-EXHAUSTIVE_TEST("1.2", 5, every_kind_of_evaluation_takes_exactly_the_path_that_it_needs) {
+EXHAUSTIVE_TEST("evaluation.2", 5, every_kind_of_evaluation_takes_exactly_the_path_that_it_needs) {
     static const enum command_kind kinds[] = {COMMAND_WRITE, COMMAND_READ, COMMAND_LOCK};
     static const char *const names[] = {"COMMAND_WRITE", "COMMAND_READ", "COMMAND_LOCK"};
     static const enum status statuses[] = {STATUS_OK, STATUS_INVALID, STATUS_NOT_FOUND};
@@ -241,7 +241,8 @@ static void add(struct box *box, struct value *stored, struct slice amount) {
     check_effect(box, fits, stored);
 }
 
-RANDOM_TEST("1.3", 5, the_commands_of_the_worked_trace_take_the_paths_that_the_lesson_shows) {
+RANDOM_TEST("evaluation.3", 5,
+            the_commands_of_the_worked_trace_take_the_paths_that_the_lesson_shows) {
     struct box box;
     struct value stored = {0};
     start_counting(&box, 0);
@@ -268,7 +269,7 @@ static struct value draw_value(void) {
     return number;
 }
 
-PROPERTY_TEST("1.3", 0, cas_and_add_do_what_they_would_do_to_a_variable, 80) {
+PROPERTY_TEST("evaluation.3", 0, cas_and_add_do_what_they_would_do_to_a_variable, 80) {
     struct box box;
     struct value stored = {0};
     bool blocks = draw_chance(10);

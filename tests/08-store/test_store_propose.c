@@ -21,7 +21,7 @@ static void count_barrier(struct replicator *self, struct read_barrier *barrier)
     read_barrier(self, barrier);
 }
 
-TEST("1.2", 0, a_read_is_answered_as_soon_as_it_is_evaluated) {
+TEST("evaluation.2", 0, a_read_is_answered_as_soon_as_it_is_evaluated) {
     struct box box;
     struct ask read;
     box_start(&box, NULL, 0);
@@ -38,7 +38,7 @@ TEST("1.2", 0, a_read_is_answered_as_soon_as_it_is_evaluated) {
     box_stop(&box);
 }
 
-TEST("1.2", 0, a_write_is_answered_only_when_its_entry_is_applied) {
+TEST("evaluation.2", 0, a_write_is_answered_only_when_its_entry_is_applied) {
     struct box box;
     struct ask write, read;
     box_start(&box, NULL, 0);
@@ -56,7 +56,7 @@ TEST("1.2", 0, a_write_is_answered_only_when_its_entry_is_applied) {
     box_stop(&box);
 }
 
-TEST("1.2", 0, a_command_that_fails_writes_nothing_whatever_is_in_its_batch) {
+TEST("evaluation.2", 0, a_command_that_fails_writes_nothing_whatever_is_in_its_batch) {
     struct box box;
     struct ask write;
     box_start(&box, NULL, 0);
@@ -69,7 +69,8 @@ TEST("1.2", 0, a_command_that_fails_writes_nothing_whatever_is_in_its_batch) {
     box_stop(&box);
 }
 
-TEST("1.2", 5, an_answer_that_tells_what_is_there_waits_for_the_proof_that_its_node_leads) {
+TEST("evaluation.2", 5,
+     an_answer_that_tells_what_is_there_waits_for_the_proof_that_its_node_leads) {
     struct box box;
     struct ask nothing;
     box_start(&box, NULL, 0);
@@ -86,7 +87,7 @@ TEST("1.2", 5, an_answer_that_tells_what_is_there_waits_for_the_proof_that_its_n
     box_stop(&box);
 }
 
-TEST("1.2", 4, a_client_whose_entry_had_no_effect_is_told_to_try_again) {
+TEST("evaluation.2", 4, a_client_whose_entry_had_no_effect_is_told_to_try_again) {
     struct box box;
     struct ask write;
     box_start(&box, NULL, 0);

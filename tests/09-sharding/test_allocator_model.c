@@ -21,7 +21,8 @@ static size_t draw_place(size_t node, char locality[64]) {
     return place;
 }
 
-PROPERTY_TEST("4.1", 0, closeness_ranks_nodes_by_shared_hosts_then_zones_then_regions, 500) {
+PROPERTY_TEST("placement.1", 0, closeness_ranks_nodes_by_shared_hosts_then_zones_then_regions,
+              500) {
     struct draft_node nodes[NODES + 1], domains[PLACES], *voters[NODES];
     struct draft_range range = {.voters = voters, .voter_count = 1 + draw_below(5)};
     size_t places[NODES + 1], compared[2], without = draw_below(range.voter_count + 1);
@@ -104,7 +105,8 @@ static size_t planned_home(struct model *model, size_t dead) {
     return 0;
 }
 
-PROPERTY_TEST("4.3", 2, a_new_replica_goes_to_the_best_node_unless_that_reduces_availability, 400) {
+PROPERTY_TEST("placement.3", 2,
+              a_new_replica_goes_to_the_best_node_unless_that_reduces_availability, 400) {
     static const char *const reasons[] = {"has room", "is less close", "is the learner",
                                           "has less weight", "has less load"};
     struct model *model = model_new(1, 0);

@@ -119,27 +119,27 @@ static void expect_proof_begun(const struct desk *desk) {
 
 /* ---- tickets -------------------------------------------------------------------------------- */
 
-TEST("2.1", 0, a_ticket_shows_the_time_of_day) {
+TEST("timestamps.1", 0, a_ticket_shows_the_time_of_day) {
     struct desk desk = leader_with(hlc_from_wall(NOON - 50 * MS), hlc_from_wall(NOON + 100 * MS));
     if (draw(&desk) != hlc_from_wall(NOON))
         fail_msg(
             "the wall clock is 50 ms past the last timestamp, and the next does not show its time");
 }
 
-TEST("2.1", 1, two_tickets_of_the_same_moment_differ) {
+TEST("timestamps.1", 1, two_tickets_of_the_same_moment_differ) {
     struct desk desk = leader_with(0, hlc_from_wall(NOON + 100 * MS));
     hlc_timestamp first = draw(&desk), second = draw(&desk);
     if (second <= first) fail_msg("the wall clock stood still, and a timestamp was issued twice");
 }
 
-TEST("2.1", 1, tickets_count_on_when_the_wall_clock_goes_back) {
+TEST("timestamps.1", 1, tickets_count_on_when_the_wall_clock_goes_back) {
     struct desk desk = leader_with(hlc_from_wall(NOON), hlc_from_wall(NOON + 100 * MS));
     desk.wall_offset_ns = -3600000 * (int64_t)MS;
     if (draw(&desk) != hlc_from_wall(NOON) + 1)
         fail_msg("the wall clock was set back an hour, and the timestamp does not follow the last");
 }
 
-TEST("2.1", 2, the_last_ticket_lies_just_below_the_bound) {
+TEST("timestamps.1", 2, the_last_ticket_lies_just_below_the_bound) {
     hlc_timestamp bound = hlc_from_wall(NOON + 100 * MS);
     struct desk desk = leader_with(bound - 2, bound);
     if (draw(&desk) != bound - 1) fail_msg("the timestamp just below the bound was not issued");
@@ -150,7 +150,7 @@ TEST("2.1", 2, the_last_ticket_lies_just_below_the_bound) {
     if (desk.core.last != bound - 1) fail_msg("`last` has changed, though no timestamp was issued");
 }
 
-TEST("2.3", 1, answer_is_a_block_of_tickets_above_all_before) {
+TEST("timestamps.3", 1, answer_is_a_block_of_tickets_above_all_before) {
     struct desk desk = leader();
     ask(&desk, OTHER, 100);
     hlc_timestamp first = only_answer(&desk, OTHER);
@@ -159,14 +159,14 @@ TEST("2.3", 1, answer_is_a_block_of_tickets_above_all_before) {
         fail_msg("node 2 got a block of 100 timestamps, and node 3 got one of them again");
 }
 
-TEST("2.3", 2, a_block_that_would_reach_the_bound_waits_as_a_whole) {
+TEST("timestamps.3", 2, a_block_that_would_reach_the_bound_waits_as_a_whole) {
     hlc_timestamp bound = hlc_from_wall(NOON + 100 * MS);
     struct desk desk = leader_with(bound - 10, bound);
     ask(&desk, OTHER, 10);
     expect_no_answer(&desk, "only 9 of its 10 timestamps lie below the bound");
 }
 
-TEST("2.3", 0, a_block_that_does_not_fit_consumes_nothing) {
+TEST("timestamps.3", 0, a_block_that_does_not_fit_consumes_nothing) {
     hlc_timestamp wall = hlc_from_wall(NOON);
     const hlc_timestamp lasts[] = {wall - 5, wall + 5};
     for (size_t i = 0; i < 2; i++) {
@@ -178,7 +178,7 @@ TEST("2.3", 0, a_block_that_does_not_fit_consumes_nothing) {
     }
 }
 
-TEST("2.3", 1, next_leader_begins_at_the_bound_of_the_last) {
+TEST("timestamps.3", 1, next_leader_begins_at_the_bound_of_the_last) {
     struct desk desk = {
         .now_ns = 1000 * MS, .lease_ms = 100, .wall_offset_ns = -3600000 * (int64_t)MS};
     hlc_timestamp bound = hlc_from_wall(NOON);
@@ -192,13 +192,13 @@ TEST("2.3", 1, next_leader_begins_at_the_bound_of_the_last) {
                  "the last leader may have issued later ones");
 }
 
-TEST("2.3", 0, a_new_leader_makes_room_before_anybody_asks) {
+TEST("timestamps.3", 0, a_new_leader_makes_room_before_anybody_asks) {
     struct desk desk = {.now_ns = 60000 * MS, .lease_ms = 100};
     tell(&desk, CLOCK_EVENT_LEADS);
     if (desk.update.bound == 0) fail_msg("a new leader is idle: it proposes no new bound");
 }
 
-TEST("2.3", 0, a_new_leader_has_no_backoff_from_an_earlier_term) {
+TEST("timestamps.3", 0, a_new_leader_has_no_backoff_from_an_earlier_term) {
     struct desk desk = {.now_ns = 1000 * MS, .lease_ms = 100};
     tell(&desk, CLOCK_EVENT_LEADS);
     tell_end(&desk, CLOCK_EVENT_RAISED, false);
@@ -208,7 +208,7 @@ TEST("2.3", 0, a_new_leader_has_no_backoff_from_an_earlier_term) {
         fail_msg("a new leader proposes no bound, because a proposal of its earlier term failed");
 }
 
-TEST("2.3", 0, broken_wall_clock_leaves_tickets_to_go_on_with) {
+TEST("timestamps.3", 0, broken_wall_clock_leaves_tickets_to_go_on_with) {
     struct desk desk = leader();
     desk.wall_offset_ns = INT64_MAX / 2;
     tell(&desk, CLOCK_EVENT_TICK);
@@ -220,7 +220,7 @@ TEST("2.3", 0, broken_wall_clock_leaves_tickets_to_go_on_with) {
 
 /* ---- the bound ------------------------------------------------------------------------------ */
 
-TEST("2.2", 2, a_new_bound_counts_only_when_it_is_committed) {
+TEST("timestamps.2", 2, a_new_bound_counts_only_when_it_is_committed) {
     hlc_timestamp bound = hlc_from_wall(NOON);
     struct desk desk = leader_with(0, bound);
     tell(&desk, CLOCK_EVENT_TICK);
@@ -233,7 +233,7 @@ TEST("2.2", 2, a_new_bound_counts_only_when_it_is_committed) {
         fail_msg("a second bound was proposed while the first is outstanding");
 }
 
-TEST("2.2", 4, the_bound_rises_when_the_wall_clock_is_far_behind_it) {
+TEST("timestamps.2", 4, the_bound_rises_when_the_wall_clock_is_far_behind_it) {
     hlc_timestamp bound = hlc_from_wall(NOON + 3600000 * MS);
     struct desk desk = leader_with(bound - 1, bound);
     tell(&desk, CLOCK_EVENT_TICK);
@@ -242,7 +242,7 @@ TEST("2.2", 4, the_bound_rises_when_the_wall_clock_is_far_behind_it) {
                  "for the hour that the wall clock is behind");
 }
 
-TEST("2.2", 4, bound_is_raised_ahead_of_need_and_at_most_200_ms_ahead_of_the_wall_clock) {
+TEST("timestamps.2", 4, bound_is_raised_ahead_of_need_and_at_most_200_ms_ahead_of_the_wall_clock) {
     struct desk desk = leader_with(0, hlc_from_wall(NOON + CLOCK_AHEAD_NS));
     int raised = 0;
     for (int ms = 1; ms <= 1000; ms++) {
@@ -261,7 +261,7 @@ TEST("2.2", 4, bound_is_raised_ahead_of_need_and_at_most_200_ms_ahead_of_the_wal
     if (raised > 20) fail_msg("the bound was raised %d times in a second; ten are enough", raised);
 }
 
-TEST("2.3", 0, clock_falls_asleep_when_nobody_asks) {
+TEST("timestamps.3", 0, clock_falls_asleep_when_nobody_asks) {
     struct desk desk = leader();
     desk.now_ns += 6000 * MS;
     tell(&desk, CLOCK_EVENT_TICK);
@@ -270,7 +270,7 @@ TEST("2.3", 0, clock_falls_asleep_when_nobody_asks) {
                  "timer");
 }
 
-TEST("2.3", 0, clock_wakes_up_when_somebody_asks) {
+TEST("timestamps.3", 0, clock_wakes_up_when_somebody_asks) {
     struct desk desk = leader();
     desk.now_ns += 6000 * MS;
     tell(&desk, CLOCK_EVENT_TICK);
@@ -278,7 +278,7 @@ TEST("2.3", 0, clock_wakes_up_when_somebody_asks) {
     commit_bound(&desk);
 }
 
-TEST("2.3", 2, answer_comes_with_the_bound_that_it_waited_for) {
+TEST("timestamps.3", 2, answer_comes_with_the_bound_that_it_waited_for) {
     struct desk desk = leader();
     desk.now_ns += 250 * MS; /* past it */
     ask(&desk, OTHER, 1);
@@ -288,7 +288,7 @@ TEST("2.3", 2, answer_comes_with_the_bound_that_it_waited_for) {
     assert_true(only_answer(&desk, OTHER) < desk.core.bound);
 }
 
-TEST("2.3", 0, bound_that_could_not_be_raised_is_tried_again_after_a_pause) {
+TEST("timestamps.3", 0, bound_that_could_not_be_raised_is_tried_again_after_a_pause) {
     struct desk desk = leader();
     desk.now_ns += 250 * MS;
     ask(&desk, OTHER, 1);
@@ -302,7 +302,7 @@ TEST("2.3", 0, bound_that_could_not_be_raised_is_tried_again_after_a_pause) {
     assert_int_equal(0, desk.core.asker_count);
 }
 
-TEST("2.3", 0, a_pending_request_keeps_the_oracle_from_going_idle) {
+TEST("timestamps.3", 0, a_pending_request_keeps_the_oracle_from_going_idle) {
     struct desk desk = leader();
     desk.now_ns += 250 * MS;
     ask(&desk, OTHER, 1);
@@ -331,7 +331,7 @@ static struct desk leader_without_a_lease(void) {
     return desk;
 }
 
-TEST("2.3", 3, leader_without_a_lease_gives_out_nothing_and_begins_one_proof) {
+TEST("timestamps.3", 3, leader_without_a_lease_gives_out_nothing_and_begins_one_proof) {
     struct desk desk = leader_without_a_lease();
     if (draw(&desk) != 0) fail_msg("a leader without a lease issued a timestamp to its own node");
     ask(&desk, 3, 1);
@@ -339,20 +339,20 @@ TEST("2.3", 3, leader_without_a_lease_gives_out_nothing_and_begins_one_proof) {
         fail_msg("a second leadership check was started while the first is running");
 }
 
-TEST("2.3", 3, a_lease_that_comes_back_is_a_proof_for_those_who_wait) {
+TEST("timestamps.3", 3, a_lease_that_comes_back_is_a_proof_for_those_who_wait) {
     struct desk desk = leader_without_a_lease();
     desk.lease_ms = 100;
     tell(&desk, CLOCK_EVENT_TICK);
     expect_ticket(&desk, OTHER);
 }
 
-TEST("2.3", 3, leader_without_a_lease_answers_when_it_has_proved_that_it_leads) {
+TEST("timestamps.3", 3, leader_without_a_lease_answers_when_it_has_proved_that_it_leads) {
     struct desk desk = leader_without_a_lease();
     tell_end(&desk, CLOCK_EVENT_PROVED, true);
     expect_ticket(&desk, OTHER);
 }
 
-TEST("2.3", 3, proof_says_nothing_about_those_who_asked_after_it_began) {
+TEST("timestamps.3", 3, proof_says_nothing_about_those_who_asked_after_it_began) {
     struct desk desk = leader_without_a_lease();
     ask(&desk, 3, 1);
     tell_end(&desk, CLOCK_EVENT_PROVED, true);
@@ -362,7 +362,7 @@ TEST("2.3", 3, proof_says_nothing_about_those_who_asked_after_it_began) {
     expect_ticket(&desk, 3);
 }
 
-TEST("2.3", 0, one_proof_serves_all_who_asked_before_it_began) {
+TEST("timestamps.3", 0, one_proof_serves_all_who_asked_before_it_began) {
     struct desk desk = leader_without_a_lease();
     ask(&desk, 3, 1);
     ask(&desk, 4, 1);
@@ -374,7 +374,7 @@ TEST("2.3", 0, one_proof_serves_all_who_asked_before_it_began) {
             desk.update.answer_count);
 }
 
-TEST("2.3", 3, node_that_asks_again_needs_a_new_proof) {
+TEST("timestamps.3", 3, node_that_asks_again_needs_a_new_proof) {
     struct desk desk = leader_without_a_lease();
     ask(&desk, OTHER, 2);
     tell_end(&desk, CLOCK_EVENT_PROVED, true);
@@ -384,13 +384,13 @@ TEST("2.3", 3, node_that_asks_again_needs_a_new_proof) {
     assert_int_equal(2, desk.update.answers[0].count);
 }
 
-TEST("2.3", 3, leader_that_cannot_prove_it_sends_away_who_asked) {
+TEST("timestamps.3", 3, leader_that_cannot_prove_it_sends_away_who_asked) {
     struct desk desk = leader_without_a_lease();
     tell_end(&desk, CLOCK_EVENT_PROVED, false);
     expect_sent_away(&desk, OTHER);
 }
 
-TEST("2.3", 0, a_failed_check_rejects_only_the_requests_that_it_covers) {
+TEST("timestamps.3", 0, a_failed_check_rejects_only_the_requests_that_it_covers) {
     struct desk desk = leader_without_a_lease();
     ask(&desk, 3, 1);
     tell_end(&desk, CLOCK_EVENT_PROVED, false);
@@ -400,7 +400,7 @@ TEST("2.3", 0, a_failed_check_rejects_only_the_requests_that_it_covers) {
     expect_proof_begun(&desk);
 }
 
-TEST("2.3", 0, who_waits_when_leadership_is_lost_is_sent_away) {
+TEST("timestamps.3", 0, who_waits_when_leadership_is_lost_is_sent_away) {
     struct desk desk = leader_without_a_lease();
     tell(&desk, CLOCK_EVENT_FOLLOWS);
     expect_sent_away(&desk, OTHER);
@@ -408,7 +408,7 @@ TEST("2.3", 0, who_waits_when_leadership_is_lost_is_sent_away) {
     expect_sent_away(&desk, SELF);
 }
 
-TEST("2.3", 0, more_nodes_than_there_are_places_for_are_sent_away) {
+TEST("timestamps.3", 0, more_nodes_than_there_are_places_for_are_sent_away) {
     struct desk desk = leader();
     desk.lease_ms = 0;
     for (uint64_t node = 1; node <= CLOCK_ASKERS_MAX; node++) {

@@ -168,7 +168,8 @@ static void step(struct oracle *oracle, struct clock_event event) {
 static hlc_timestamp at_ms(uint64_t ms) { return hlc_from_wall(ms * NS_PER_MS); }
 
 /* The lesson's times are milliseconds here. */
-RANDOM_TEST("2.3", 1, the_events_of_the_worked_trace_have_the_updates_that_the_lesson_shows) {
+RANDOM_TEST("timestamps.3", 1,
+            the_events_of_the_worked_trace_have_the_updates_that_the_lesson_shows) {
     struct oracle oracle = {.event = {.now_ns = 1, .wall_ns = 450 * NS_PER_MS, .lease_end_ns = 2}};
     step(&oracle, (struct clock_event){.type = CLOCK_EVENT_BOUND, .bound = at_ms(500)});
     step(&oracle, (struct clock_event){.type = CLOCK_EVENT_LEADS});
@@ -224,7 +225,7 @@ static struct clock_event draw_event(const struct oracle *oracle) {
     return event;
 }
 
-PROPERTY_TEST("2.3", 1, every_event_has_the_update_that_the_rules_prescribe, 500) {
+PROPERTY_TEST("timestamps.3", 1, every_event_has_the_update_that_the_rules_prescribe, 500) {
     struct oracle oracle = {.event = {.now_ns = draw_u64(0, UINT64_C(1) << 50)}};
     oracle.event.wall_ns = draw_u64(0, WALL_END_NS);
     step(&oracle, (struct clock_event){.type = CLOCK_EVENT_LEADS});

@@ -125,10 +125,10 @@ static void play(uint64_t seed) {
         history_final_list(&town.history, list, read_at(&town, list, HLC_MAX));
     for (int txn = 0; txn < TXNS; txn++)
         buf_deinit(&town.versions[txn].value);
-    assert_serializable(&town.history, seed, "2");
+    assert_serializable(&town.history, seed, "timestamps");
 }
 
-RANDOM_TEST("2", 1, a_transaction_sees_what_was_committed_before_it_drew_its_ticket) {
+RANDOM_TEST("timestamps", 1, a_transaction_sees_what_was_committed_before_it_drew_its_ticket) {
     for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++)
         play(seed);
 }

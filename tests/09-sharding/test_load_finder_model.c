@@ -19,7 +19,7 @@ static struct span span_of(size_t low, size_t high) {
     return span;
 }
 
-EXHAUSTIVE_TEST("3.1", 0, every_command_counts_once_on_the_side_where_its_keys_are) {
+EXHAUSTIVE_TEST("splitting.1", 0, every_command_counts_once_on_the_side_where_its_keys_are) {
     struct load_finder finder = {.candidates = {{.left = 10, .right = 10, .across = 10}},
                                  .count = 1};
     const struct load_candidate *candidate = &finder.candidates[0];
@@ -41,7 +41,8 @@ EXHAUSTIVE_TEST("3.1", 0, every_command_counts_once_on_the_side_where_its_keys_a
     load_finder_clear(&finder);
 }
 
-RANDOM_TEST("3.1", 0, the_commands_of_the_worked_trace_leave_the_counts_that_the_lesson_shows) {
+RANDOM_TEST("splitting.1", 0,
+            the_commands_of_the_worked_trace_leave_the_counts_that_the_lesson_shows) {
     static const size_t commands[][2] = {{1, 1}, {0, 0}, {3, 3}, {1, 1}, {0, 1}};
     static const uint64_t counts[][3] = {{1, 2, 1}, {0, 3, 0}, {2, 0, 0}};
     struct load_finder finder = {0};
@@ -80,7 +81,7 @@ static enum load_verdict draw_candidate(struct load_candidate *candidate, uint64
     return *side + across < 30 ? LOAD_ONE_SIDED : across > 5 ? LOAD_ENTANGLED : LOAD_DIVIDES;
 }
 
-PROPERTY_TEST("3.2", 5, a_candidate_gets_the_first_verdict_that_applies, 1500) {
+PROPERTY_TEST("splitting.2", 5, a_candidate_gets_the_first_verdict_that_applies, 1500) {
     struct load_candidate candidate;
     uint64_t side;
     enum load_verdict expected = draw_candidate(&candidate, &side);
@@ -88,7 +89,8 @@ PROPERTY_TEST("3.2", 5, a_candidate_gets_the_first_verdict_that_applies, 1500) {
     assert_string_equal(verdicts[expected], verdict);
 }
 
-PROPERTY_TEST("3.3", 5, a_finder_reports_its_highest_verdict_and_its_most_balanced_key, 500) {
+PROPERTY_TEST("splitting.3", 5, a_finder_reports_its_highest_verdict_and_its_most_balanced_key,
+              500) {
     struct load_finder finder = {0};
     const struct load_candidate *best = &finder.candidates[LOAD_CANDIDATES - 1];
     enum load_verdict each[LOAD_CANDIDATES], highest = LOAD_TOO_LITTLE;

@@ -76,7 +76,7 @@ static enum status set_state(struct world *world, uint64_t node, enum node_stand
                     (struct node_row){.node_id = node, .standing = state});
 }
 
-TEST("5.1", 1, a_new_data_directory_gets_a_new_id_even_at_a_known_address) {
+TEST("merging.1", 1, a_new_data_directory_gets_a_new_id_even_at_a_known_address) {
     struct world *world = open_registry();
     const char *rule = "A new data directory is a new node, whatever its address";
     expect_id(world, (struct node_row){.instance_id = 104}, 4, rule);
@@ -85,7 +85,7 @@ TEST("5.1", 1, a_new_data_directory_gets_a_new_id_even_at_a_known_address) {
     world_close(world);
 }
 
-TEST("5.1", 1, a_requested_id_is_granted_only_if_it_is_unused) {
+TEST("merging.1", 1, a_requested_id_is_granted_only_if_it_is_unused) {
     struct world *world = open_registry();
     expect_id(world, (struct node_row){.instance_id = 104, .node_id = 3}, 4,
               "A new data directory must not get the ID of another one by asking for it");
@@ -94,7 +94,7 @@ TEST("5.1", 1, a_requested_id_is_granted_only_if_it_is_unused) {
     world_close(world);
 }
 
-TEST("5.1", 2, a_data_directory_that_asks_again_gets_the_same_id) {
+TEST("merging.1", 2, a_data_directory_that_asks_again_gets_the_same_id) {
     struct world *world = open_registry();
     const char *rule = "A data directory that asks again keeps its ID";
     expect_id(world, (struct node_row){.instance_id = 104}, 4, "A new node gets the next ID");
@@ -107,7 +107,7 @@ TEST("5.1", 2, a_data_directory_that_asks_again_gets_the_same_id) {
     world_close(world);
 }
 
-TEST("5.1", 2, a_full_cluster_refuses_only_new_nodes) {
+TEST("merging.1", 2, a_full_cluster_refuses_only_new_nodes) {
     struct world *world = open_registry();
     for (int id = NODES + 1; id <= NODES_AT_ONCE_MAX; id++)
         expect_id(world, (struct node_row){.instance_id = 100 + (uint64_t)id}, id,
@@ -120,7 +120,7 @@ TEST("5.1", 2, a_full_cluster_refuses_only_new_nodes) {
     world_close(world);
 }
 
-TEST("5.2", 3, a_node_may_drain_leave_and_return) {
+TEST("merging.2", 3, a_node_may_drain_leave_and_return) {
     static const enum node_standing states[] = {NODE_DRAINING, NODE_ACTIVE,   NODE_LEAVING,
                                                 NODE_LEAVING,  NODE_DRAINING, NODE_LEAVING,
                                                 NODE_ACTIVE};
@@ -133,7 +133,7 @@ TEST("5.2", 3, a_node_may_drain_leave_and_return) {
     world_close(world);
 }
 
-TEST("5.2", 3, only_a_leaving_node_is_removed) {
+TEST("merging.2", 3, only_a_leaving_node_is_removed) {
     struct world *world = open_registry();
     const char *rule = "A node that is not leaving must not be removed";
     expect_status(STATUS_INVALID, set_state(world, 3, NODE_REMOVED), rule);
@@ -148,7 +148,7 @@ static void remove_node(struct world *world, uint64_t node) {
     expect_state(NODE_REMOVED, "A leaving node may be removed");
 }
 
-TEST("5.2", 3, a_removed_node_stays_removed) {
+TEST("merging.2", 3, a_removed_node_stays_removed) {
     struct world *world = open_registry();
     remove_node(world, 3);
     for (enum node_standing state = NODE_ACTIVE; state < NODE_REMOVED; state++)
@@ -157,7 +157,7 @@ TEST("5.2", 3, a_removed_node_stays_removed) {
     world_close(world);
 }
 
-TEST("5.2", 2, registering_again_does_not_undo_a_removal) {
+TEST("merging.2", 2, registering_again_does_not_undo_a_removal) {
     struct world *world = open_registry();
     expect_id(world, (struct node_row){.instance_id = 104}, 4, "A new node gets the next ID");
     remove_node(world, 4);
@@ -168,7 +168,7 @@ TEST("5.2", 2, registering_again_does_not_undo_a_removal) {
     world_close(world);
 }
 
-TEST("5.2", 0, a_gateway_that_leaves_is_removed_at_once) {
+TEST("merging.2", 0, a_gateway_that_leaves_is_removed_at_once) {
     struct world *world = open_registry();
     expect_id(world, (struct node_row){.instance_id = 104, .gateway = true}, 4, "A gateway joins");
     expect_status(STATUS_INVALID, set_state(world, 4, NODE_REMOVED),
@@ -223,7 +223,7 @@ static void check_change(struct world *world, struct node_row *row, enum node_st
     if (is_allowed) expect_state(row->standing = next, "The state afterwards");
 }
 
-PROPERTY_TEST("5.2", 2, the_registry_agrees_with_a_table_of_data_directories, 10) {
+PROPERTY_TEST("merging.2", 2, the_registry_agrees_with_a_table_of_data_directories, 10) {
     struct node_row rows[] = {{.instance_id = 104},
                               {.instance_id = (UINT64_C(1) << 32) + 104},
                               {.instance_id = UINT64_MAX, .gateway = true},
@@ -280,7 +280,7 @@ static void take_step(struct world *world, uint64_t range, enum merge_step step)
     sim_run(world->sim, 100 * NS_PER_MS);
 }
 
-TEST("5.3", 4, a_delayed_freeze_does_not_freeze_a_range_again) {
+TEST("merging.3", 4, a_delayed_freeze_does_not_freeze_a_range_again) {
     struct world *world = open_without_coordinators();
     uint64_t epoch = epoch_of(world, RIGHT);
     take_step(world, RIGHT, MERGE_FREEZE);
@@ -290,7 +290,7 @@ TEST("5.3", 4, a_delayed_freeze_does_not_freeze_a_range_again) {
     world_close(world);
 }
 
-TEST("5.3", 4, a_step_for_another_phase_is_rejected) {
+TEST("merging.3", 4, a_step_for_another_phase_is_rejected) {
     struct world *world = open_without_coordinators();
     take_step(world, LEFT, MERGE_ANNOUNCE);
     expect_status(STATUS_CONFLICT, send_step(world, LEFT, MERGE_FREEZE, epoch_of(world, LEFT)),
@@ -298,7 +298,7 @@ TEST("5.3", 4, a_step_for_another_phase_is_rejected) {
     world_close(world);
 }
 
-TEST("5.3", 4, a_step_for_a_later_epoch_has_to_wait) {
+TEST("merging.3", 4, a_step_for_a_later_epoch_has_to_wait) {
     struct world *world = open_without_coordinators();
     enum status status = send_step(world, RIGHT, MERGE_THAW, epoch_of(world, RIGHT) + 1);
     if (status != STATUS_DEADLINE) /* the router retries after BUSY */
@@ -329,7 +329,7 @@ static bool promises(struct world *world, uint64_t node, Cairn__RangePromise que
     return false;
 }
 
-TEST("5.4", 5, a_node_promises_only_while_the_merge_is_announced_and_frozen) {
+TEST("merging.4", 5, a_node_promises_only_while_the_merge_is_announced_and_frozen) {
     struct world *world = open_without_coordinators();
     take_step(world, LEFT, MERGE_ANNOUNCE);
     if (promises(world, 2, question_now(world)))
@@ -344,7 +344,7 @@ TEST("5.4", 5, a_node_promises_only_while_the_merge_is_announced_and_frozen) {
     world_close(world);
 }
 
-TEST("5.4", 5, a_node_promises_only_what_it_has_flushed) {
+TEST("merging.4", 5, a_node_promises_only_what_it_has_flushed) {
     struct world *world = open_without_coordinators();
     take_step(world, LEFT, MERGE_ANNOUNCE);
     take_step(world, RIGHT, MERGE_FREEZE);
@@ -391,7 +391,7 @@ static void check_random_step(struct world *world) {
     assert_model(4, is_taken ? step.to : phase, descriptor_of(world, step.range)->phase);
 }
 
-PROPERTY_TEST("5.3", 4, a_step_is_taken_only_at_its_epoch_and_in_its_phase, 4) {
+PROPERTY_TEST("merging.3", 4, a_step_is_taken_only_at_its_epoch_and_in_its_phase, 4) {
     struct world *world = open_without_coordinators();
     for (size_t i = 0; draw_more(i, 40); i++)
         check_random_step(world);
@@ -399,7 +399,7 @@ PROPERTY_TEST("5.3", 4, a_step_is_taken_only_at_its_epoch_and_in_its_phase, 4) {
 }
 
 /* Each bit of `faults` breaks one condition of the promise. */
-RANDOM_TEST("5.4", 5, a_node_promises_only_if_every_condition_holds) {
+RANDOM_TEST("merging.4", 5, a_node_promises_only_if_every_condition_holds) {
     enum { NO_LEFT = 1, NO_RIGHT = 2, LEFT_AHEAD = 4, RIGHT_AHEAD = 8, COMBINATIONS = 16 };
     struct world *world = open_without_coordinators();
     take_step(world, LEFT, MERGE_ANNOUNCE);
@@ -430,7 +430,7 @@ RANDOM_TEST("5.4", 5, a_node_promises_only_if_every_condition_holds) {
 
 /* ---- whole merges ---------------------------------------------------------------------------- */
 
-TEST("5.5", 6, a_merged_range_serves_the_keys_of_both) {
+TEST("merging.5", 6, a_merged_range_serves_the_keys_of_both) {
     struct world *world = open_two_ranges(1);
     expect_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT),
                   "A merge commits once every replica has promised");
@@ -440,7 +440,7 @@ TEST("5.5", 6, a_merged_range_serves_the_keys_of_both) {
     world_close(world);
 }
 
-TEST("5.5", 6, a_merge_is_aborted_if_any_replica_does_not_promise) {
+TEST("merging.5", 6, a_merge_is_aborted_if_any_replica_does_not_promise) {
     for (uint64_t away = 1; away <= NODES; away++) {
         struct world *world = open_two_ranges(9);
         uint64_t leader = away % NODES + 1;

@@ -83,7 +83,7 @@ static const struct range_descriptor whole = {.id = 1, .epoch = 1};
 static const struct range_descriptor left = {.id = 1, .end = KEY("m"), .epoch = 2};
 static const struct range_descriptor right = {.id = 7, .start = KEY("m"), .epoch = 2};
 
-EXHAUSTIVE_TEST("0.6", 0, the_router_follows_a_redirect_and_remembers_the_leader) {
+EXHAUSTIVE_TEST("router.6", 0, the_router_follows_a_redirect_and_remembers_the_leader) {
     open_script();
     is_led_by(&whole, draw_u64(1, SHARD_NODES));
     assert_takes(2, put_of("pear", "1"));
@@ -91,7 +91,7 @@ EXHAUSTIVE_TEST("0.6", 0, the_router_follows_a_redirect_and_remembers_the_leader
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 0, the_router_remembers_the_leader_that_any_reply_names) {
+EXHAUSTIVE_TEST("router.6", 0, the_router_remembers_the_leader_that_any_reply_names) {
     static const enum status statuses[] = {STATUS_NOT_FOUND, STATUS_INVALID, STATUS_BUSY,
                                            STATUS_UNKNOWN_OUTCOME};
     enum status status = draw_from(statuses);
@@ -108,7 +108,7 @@ EXHAUSTIVE_TEST("0.6", 0, the_router_remembers_the_leader_that_any_reply_names) 
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 0, the_router_asks_every_node_in_turn) {
+EXHAUSTIVE_TEST("router.6", 0, the_router_asks_every_node_in_turn) {
     uint64_t leader = draw_u64(1, SHARD_NODES);
     open_script();
     all_answer(draw_bool() ? STATUS_UNAVAILABLE : STATUS_WRONG_RANGE);
@@ -118,7 +118,7 @@ EXHAUSTIVE_TEST("0.6", 0, the_router_asks_every_node_in_turn) {
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 0, a_dead_leader_is_dropped_from_the_cache) {
+EXHAUSTIVE_TEST("router.6", 0, a_dead_leader_is_dropped_from_the_cache) {
     uint64_t dead = draw_u64(1, SHARD_NODES), next = (dead + draw_u64(0, 2)) % SHARD_NODES + 1;
     open_script();
     is_led_by(&whole, dead);
@@ -131,7 +131,7 @@ EXHAUSTIVE_TEST("0.6", 0, a_dead_leader_is_dropped_from_the_cache) {
     close_script();
 }
 
-TEST("0.6", 0, each_half_of_a_split_has_its_own_leader_in_the_cache) {
+TEST("router.6", 0, each_half_of_a_split_has_its_own_leader_in_the_cache) {
     open_script();
     is_led_by(&whole, 2);
     assert_takes(2, get_of("pear"));
@@ -145,7 +145,7 @@ TEST("0.6", 0, each_half_of_a_split_has_its_own_leader_in_the_cache) {
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 5, a_put_with_an_unknown_outcome_is_not_repeated) {
+EXHAUSTIVE_TEST("router.6", 5, a_put_with_an_unknown_outcome_is_not_repeated) {
     static const enum status doubts[] = {STATUS_UNKNOWN_OUTCOME, STATUS_DEADLINE, STATUS_CLOSED};
     enum status doubt = draw_from(doubts);
     open_script();
@@ -161,7 +161,7 @@ EXHAUSTIVE_TEST("0.6", 5, a_put_with_an_unknown_outcome_is_not_repeated) {
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 5, other_commands_are_repeated_until_the_attempts_run_out) {
+EXHAUSTIVE_TEST("router.6", 5, other_commands_are_repeated_until_the_attempts_run_out) {
     static const enum status failures[] = {STATUS_BUSY,       STATUS_UNKNOWN_OUTCOME,
                                            STATUS_DEADLINE,   STATUS_WRONG_RANGE,
                                            STATUS_NOT_LEADER, STATUS_UNAVAILABLE};
@@ -181,7 +181,7 @@ EXHAUSTIVE_TEST("0.6", 5, other_commands_are_repeated_until_the_attempts_run_out
     close_script();
 }
 
-EXHAUSTIVE_TEST("0.6", 0, a_final_answer_is_not_retried) {
+EXHAUSTIVE_TEST("router.6", 0, a_final_answer_is_not_retried) {
     enum status answer = draw_bool() ? STATUS_INVALID : STATUS_NOT_FOUND;
     open_script();
     all_answer(answer);
@@ -292,7 +292,7 @@ static void run_workload(uint64_t seed) {
         client_wait(&cluster.clients[i]);
 }
 
-RANDOM_TEST("0.6", 0, concurrent_clients_see_one_history_through_splits_moves_and_crashes) {
+RANDOM_TEST("router.6", 0, concurrent_clients_see_one_history_through_splits_moves_and_crashes) {
     const char *wanted = getenv("CAIRN_SEEDS");
     uint64_t first = graded_seed(1), seeds = wanted ? strtoull(wanted, NULL, 10) : 6;
     TEST_LIMIT(60000);

@@ -80,7 +80,7 @@ static void expect_holds(const char *start, const char *end, const char *key, bo
                  holds && !*end ? ", but an empty end means unbounded" : "");
 }
 
-TEST("1.1", 0, a_range_holds_its_start_and_not_its_end) {
+TEST("range-lookup.1", 0, a_range_holds_its_start_and_not_its_end) {
     expect_holds("f", "m", "e", false);
     expect_holds("f", "m", "f", true);
     expect_holds("f", "m", "lzz", true);
@@ -88,7 +88,7 @@ TEST("1.1", 0, a_range_holds_its_start_and_not_its_end) {
     expect_holds("f", "m", "ma", false);
 }
 
-TEST("1.1", 0, the_first_and_the_last_range_are_open_on_one_side) {
+TEST("range-lookup.1", 0, the_first_and_the_last_range_are_open_on_one_side) {
     expect_holds("", "m", "", true);
     expect_holds("m", "", "zebra", true);
     expect_holds("m", "", "", false);
@@ -96,7 +96,7 @@ TEST("1.1", 0, the_first_and_the_last_range_are_open_on_one_side) {
 
 /* ---- finding -------------------------------------------------------------------------------- */
 
-TEST("1.2", 0, a_border_belongs_to_the_range_above_it) {
+TEST("range-lookup.2", 0, a_border_belongs_to_the_range_above_it) {
     struct range_directory *directory = two_halves(1, 1);
     expect_holder(directory, "", false, 1);
     expect_holder(directory, "lz", false, 1);
@@ -104,7 +104,7 @@ TEST("1.2", 0, a_border_belongs_to_the_range_above_it) {
     range_directory_free(directory);
 }
 
-TEST("1.2", 0, just_below_a_border_is_the_range_below_it) {
+TEST("range-lookup.2", 0, just_below_a_border_is_the_range_below_it) {
     struct range_directory *directory = two_halves(1, 1);
     expect_holder(directory, "m", true, 1);
     expect_holder(directory, "ma", true, 2);
@@ -112,7 +112,7 @@ TEST("1.2", 0, just_below_a_border_is_the_range_below_it) {
     range_directory_free(directory);
 }
 
-TEST("1.2", 0, a_key_in_a_gap_has_no_range) {
+TEST("range-lookup.2", 0, a_key_in_a_gap_has_no_range) {
     struct range_directory *directory = range_directory_new();
     expect_taken(directory, range(2, 1, "f", "m"));
     expect_holder(directory, "a", false, 0);
@@ -123,7 +123,7 @@ TEST("1.2", 0, a_key_in_a_gap_has_no_range) {
 
 /* ---- putting -------------------------------------------------------------------------------- */
 
-TEST("1.3", 2, old_news_changes_nothing) {
+TEST("range-lookup.3", 2, old_news_changes_nothing) {
     struct range_directory *directory = two_halves(2, 2);
     expect_refused(directory, range(1, 1, "", ""));
     expect_refused(directory, range(2, 2, "m", ""));
@@ -132,27 +132,27 @@ TEST("1.3", 2, old_news_changes_nothing) {
     range_directory_free(directory);
 }
 
-TEST("1.3", 2, one_newer_entry_among_older_ones_is_enough_to_refuse_a_descriptor) {
+TEST("range-lookup.3", 2, one_newer_entry_among_older_ones_is_enough_to_refuse_a_descriptor) {
     struct range_directory *directory = two_halves(2, 6);
     expect_refused(directory, range(1, 4, "", ""));
     range_directory_free(directory);
 }
 
-TEST("1.4", 2, a_neighbour_with_a_higher_epoch_does_not_count) {
+TEST("range-lookup.4", 2, a_neighbour_with_a_higher_epoch_does_not_count) {
     struct range_directory *directory = two_halves(2, 6);
     expect_taken(directory, range(1, 3, "", "m"));
     expect_holder(directory, "m", false, 2);
     range_directory_free(directory);
 }
 
-TEST("1.4", 1, a_merged_range_takes_the_place_of_both_halves) {
+TEST("range-lookup.4", 1, a_merged_range_takes_the_place_of_both_halves) {
     struct range_directory *directory = two_halves(2, 2);
     expect_taken(directory, range(1, 4, "", ""));
     expect_holder(directory, "pear", false, 1);
     range_directory_free(directory);
 }
 
-TEST("1.4", 2, halves_of_a_split_take_the_place_of_the_whole_in_either_order) {
+TEST("range-lookup.4", 2, halves_of_a_split_take_the_place_of_the_whole_in_either_order) {
     const struct range_descriptor halves[] = {range(1, 2, "", "m"), range(2, 2, "m", "")};
     for (int turn = 0; turn < 2; turn++) {
         struct range_directory *directory = range_directory_new();
@@ -174,7 +174,7 @@ static void expect_leader(const struct range_directory *directory, const char *k
                  (int)entry->range->id, (int)entry->leader, leader);
 }
 
-TEST("1.4", 0, a_note_of_the_leader_passes_on_to_newer_news_of_the_range) {
+TEST("range-lookup.4", 0, a_note_of_the_leader_passes_on_to_newer_news_of_the_range) {
     struct range_directory *directory = range_directory_new();
     expect_taken(directory, range(1, 1, "", ""));
     range_directory_find(directory, SLICE_EMPTY, false)->leader = 3;
@@ -227,7 +227,7 @@ static void compare_at(const struct range_directory *directory, const struct mod
     expect_holder(directory, name, true, key > 0 ? model->id[key - 1] : 0);
 }
 
-RANDOM_TEST("1.4", 3, thousands_of_ranges_are_found_as_in_a_sorted_array) {
+RANDOM_TEST("range-lookup.4", 3, thousands_of_ranges_are_found_as_in_a_sorted_array) {
     static struct model model;
     struct range_directory *directory = range_directory_new();
     struct prng prng;

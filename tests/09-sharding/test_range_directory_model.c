@@ -24,7 +24,8 @@ static struct interval draw_interval(void) {
     return (struct interval){start, KEYS - draw_below(KEYS - start)};
 }
 
-EXHAUSTIVE_TEST("1.1", 0, a_range_holds_exactly_the_keys_from_its_start_to_below_its_end) {
+EXHAUSTIVE_TEST("range-lookup.1", 0,
+                a_range_holds_exactly_the_keys_from_its_start_to_below_its_end) {
     struct interval held = draw_interval();
     struct range_descriptor range = {.id = 1, .start = keys[held.start], .end = keys[held.end]};
     size_t key = draw_below(KEYS);
@@ -82,7 +83,8 @@ static bool put(struct range_directory *directory, struct owner owners[KEYS], st
     return is_newer;
 }
 
-RANDOM_TEST("1.4", 2, the_descriptors_of_the_worked_trace_are_inserted_or_rejected_as_shown) {
+RANDOM_TEST("range-lookup.4", 2,
+            the_descriptors_of_the_worked_trace_are_inserted_or_rejected_as_shown) {
     enum { M = 4 };
     struct range_directory *directory = range_directory_new();
     struct owner owners[KEYS] = {{0}};
@@ -103,7 +105,7 @@ static void note_leader(struct range_directory *directory, struct owner owners[K
             range_directory_find(directory, keys[key], false)->leader = owners[key].leader = leader;
 }
 
-PROPERTY_TEST("1.4", 2, the_directory_agrees_with_an_owner_for_each_key, 400) {
+PROPERTY_TEST("range-lookup.4", 2, the_directory_agrees_with_an_owner_for_each_key, 400) {
     static const uint64_t bases[] = {0, UINT32_MAX - 2, (uint64_t)INT64_MAX - 2};
     struct range_directory *directory = range_directory_new();
     struct owner owners[KEYS] = {{0}};
@@ -182,7 +184,8 @@ static enum status visit(void *arg, struct slice from, struct slice to, struct e
     return status == STATUS_OK ? STATUS_OK : error_set(error, status, "injected by the test");
 }
 
-PROPERTY_TEST("1.5", 4, a_scan_resumes_at_its_first_unvisited_key_whatever_the_answers, 400) {
+PROPERTY_TEST("range-lookup.5", 4, a_scan_resumes_at_its_first_unvisited_key_whatever_the_answers,
+              400) {
     static const struct kv_ops ops = {.locate = locate};
     struct scan scan = {.kv.ops = &ops, .left = draw_interval(), .result = STATUS_WOULD_BLOCK};
     struct arena arena;

@@ -38,7 +38,7 @@ static void expect_moved(struct world *world, uint64_t add, uint64_t remove) {
         fail_msg("the move returned OK, but node %d is still a member", (int)remove);
 }
 
-TEST("4.4", 0, the_new_node_only_learns_until_it_has_caught_up) {
+TEST("placement.4", 0, the_new_node_only_learns_until_it_has_caught_up) {
     struct world *world = five_nodes(2);
     uint64_t old = follower(world, 1);
     crash(world, 4);
@@ -55,7 +55,7 @@ TEST("4.4", 0, the_new_node_only_learns_until_it_has_caught_up) {
     world_close(world);
 }
 
-TEST("4.4", 2, a_leader_that_is_to_go_hands_over_first) {
+TEST("placement.4", 2, a_leader_that_is_to_go_hands_over_first) {
     struct world *world = five_nodes(2);
     uint64_t leader = leader_of(world, RANGE);
     begin_move(world, (struct range_move){.group = RANGE, .add_node = 4, .remove_node = leader});
@@ -66,7 +66,7 @@ TEST("4.4", 2, a_leader_that_is_to_go_hands_over_first) {
     world_close(world);
 }
 
-TEST("4.5", 0, a_moved_replica_has_all_keys_and_the_old_node_keeps_none) {
+TEST("placement.5", 0, a_moved_replica_has_all_keys_and_the_old_node_keeps_none) {
     struct world *world = open_five(1, 1);
     write_all_keys(world);
     expect_moved(world, 4, 2);
@@ -75,7 +75,7 @@ TEST("4.5", 0, a_moved_replica_has_all_keys_and_the_old_node_keeps_none) {
     world_close(world);
 }
 
-TEST("4.5", 0, one_change_lets_the_new_node_vote_and_the_old_one_go) {
+TEST("placement.5", 0, one_change_lets_the_new_node_vote_and_the_old_one_go) {
     struct world *world = five_nodes(4);
     uint64_t epoch = descriptor_of(world, RANGE)->epoch;
     expect_moved(world, 4, follower(world, 1));
@@ -86,7 +86,7 @@ TEST("4.5", 0, one_change_lets_the_new_node_vote_and_the_old_one_go) {
     world_close(world);
 }
 
-TEST("4.5", 0, a_move_that_is_asked_for_again_changes_nothing) {
+TEST("placement.5", 0, a_move_that_is_asked_for_again_changes_nothing) {
     struct world *world = five_nodes(5);
     expect_moved(world, 4, 2);
     uint64_t epoch = descriptor_of(world, RANGE)->epoch;
@@ -96,7 +96,7 @@ TEST("4.5", 0, a_move_that_is_asked_for_again_changes_nothing) {
     world_close(world);
 }
 
-TEST("4.5", 0, a_sole_replica_moves_but_is_not_removed) {
+TEST("placement.5", 0, a_sole_replica_moves_but_is_not_removed) {
     struct world *world = open_five(3, 1);
     write_all_keys(world);
     expect_moved(world, 0, 2);
@@ -109,7 +109,7 @@ TEST("4.5", 0, a_sole_replica_moves_but_is_not_removed) {
     world_close(world);
 }
 
-TEST("4.5", 1, a_replica_is_not_removed_if_the_rest_has_no_majority) {
+TEST("placement.5", 1, a_replica_is_not_removed_if_the_rest_has_no_majority) {
     struct world *world = five_nodes(11);
     uint64_t leader = leader_of(world, RANGE), alive = follower(world, 2);
     crash(world, follower(world, 1));
@@ -119,7 +119,7 @@ TEST("4.5", 1, a_replica_is_not_removed_if_the_rest_has_no_majority) {
     world_close(world);
 }
 
-TEST("4.5", 1, a_new_leader_does_not_count_on_a_voter_that_has_never_answered_it) {
+TEST("placement.5", 1, a_new_leader_does_not_count_on_a_voter_that_has_never_answered_it) {
     struct world *world = five_nodes(2);
     uint64_t leader = leader_of(world, RANGE);
     crash(world, follower(world, 1));
@@ -143,7 +143,7 @@ static bool a_peer_waits_for_a_snapshot(void *arg) {
     return false;
 }
 
-TEST("4.5", 1, a_voter_that_waits_for_a_snapshot_does_not_count_for_the_majority) {
+TEST("placement.5", 1, a_voter_that_waits_for_a_snapshot_does_not_count_for_the_majority) {
     struct world *world = five_nodes(11);
     uint64_t leader = leader_of(world, RANGE), behind = follower(world, 1);
     crash(world, behind);
@@ -170,7 +170,7 @@ static struct world *with_a_learner(void) {
     return world;
 }
 
-TEST("4.5", 0, a_learner_does_not_enlarge_the_majority) {
+TEST("placement.5", 0, a_learner_does_not_enlarge_the_majority) {
     struct world *world = with_a_learner();
     uint64_t last = follower(world, 2);
     expect_end(world, 0, follower(world, 1), STATUS_OK, "both voters that would be left are live");
@@ -179,7 +179,7 @@ TEST("4.5", 0, a_learner_does_not_enlarge_the_majority) {
     world_close(world);
 }
 
-TEST("4.5", 1, a_learner_does_not_count_for_the_majority) {
+TEST("placement.5", 1, a_learner_does_not_count_for_the_majority) {
     struct world *world = with_a_learner();
     uint64_t alive = follower(world, 2);
     crash(world, follower(world, 1));
@@ -189,7 +189,7 @@ TEST("4.5", 1, a_learner_does_not_count_for_the_majority) {
     world_close(world);
 }
 
-TEST("4.5", 1, a_replica_that_is_down_can_be_replaced) {
+TEST("placement.5", 1, a_replica_that_is_down_can_be_replaced) {
     struct world *world = five_nodes(12);
     uint64_t dead = follower(world, 1);
     crash(world, dead);
@@ -197,7 +197,7 @@ TEST("4.5", 1, a_replica_that_is_down_can_be_replaced) {
     world_close(world);
 }
 
-TEST("4.5", 0, a_range_with_a_learner_is_not_split_until_the_move_is_over) {
+TEST("placement.5", 0, a_range_with_a_learner_is_not_split_until_the_move_is_over) {
     struct world *world = open_five(14, 1);
     write_all_keys(world);
     crash(world, 4);
@@ -244,13 +244,13 @@ static unsigned check_move(struct world *world, unsigned voters, uint64_t add, u
     return wanted;
 }
 
-TEST("4.5", 0, the_move_of_the_worked_trace_replaces_the_leader_in_two_changes) {
+TEST("placement.5", 0, the_move_of_the_worked_trace_replaces_the_leader_in_two_changes) {
     struct world *world = five_nodes(2);
     check_move(world, 0xe, 4, leader_of(world, RANGE), 0);
     world_close(world);
 }
 
-PROPERTY_TEST("4.5", 1, a_move_ends_with_the_wanted_voters_if_most_of_them_are_live, 12) {
+PROPERTY_TEST("placement.5", 1, a_move_ends_with_the_wanted_voters_if_most_of_them_are_live, 12) {
     struct world *world = five_nodes(2 * draw_u64(1, 100));
     unsigned voters = 0xe;
     uint64_t down = draw_bool() ? follower(world, 1) : 0;

@@ -103,39 +103,39 @@ static void expect_each_once(struct land land, const char *cached, const char *s
     }
 }
 
-TEST("1.5", 4, a_walk_over_borders_returns_every_row_once) {
+TEST("range-lookup.5", 4, a_walk_over_borders_returns_every_row_once) {
     expect_each_once((struct land){.borders = ""}, "", "", "");
     expect_each_once((struct land){.borders = "fmt"}, "fmt", "", "");
 }
 
-TEST("1.5", 4, a_walk_begins_and_ends_where_it_was_asked_to) {
+TEST("range-lookup.5", 4, a_walk_begins_and_ends_where_it_was_asked_to) {
     expect_each_once((struct land){.borders = "fmt"}, "fmt", "c", "p");
     expect_each_once((struct land){.borders = "fmt"}, "fmt", "f", "m");
     expect_each_once((struct land){.borders = "fmt"}, "fmt", "u", "x");
 }
 
-TEST("1.5", 4, a_piece_that_is_refused_is_asked_for_again_with_the_new_border) {
+TEST("range-lookup.5", 4, a_piece_that_is_refused_is_asked_for_again_with_the_new_border) {
     expect_each_once((struct land){.borders = "fmt"}, "m", "", "");
 }
 
-TEST("1.5", 4, a_split_during_a_walk_repeats_no_row) {
+TEST("range-lookup.5", 4, a_split_during_a_walk_repeats_no_row) {
     expect_each_once((struct land){.borders = "f", .later = "fmt"}, "f", "", "");
 }
 
-TEST("1.5", 4, a_merge_during_a_walk_repeats_no_row) {
+TEST("range-lookup.5", 4, a_merge_during_a_walk_repeats_no_row) {
     expect_each_once((struct land){.borders = "fm", .later = "t"}, "f", "", "");
 }
 
-TEST("1.5", 0, only_refusals_in_a_row_count_against_a_walk) {
+TEST("range-lookup.5", 0, only_refusals_in_a_row_count_against_a_walk) {
     expect_each_once((struct land){.borders = "bcdefghijklmnopqrstuvwxyz"}, "", "", "");
 }
 
-TEST("1.5", 0, a_walk_that_learns_nothing_from_refusals_gives_up) {
+TEST("range-lookup.5", 0, a_walk_that_learns_nothing_from_refusals_gives_up) {
     struct land land = {.borders = "m", .is_mute = true};
     assert_status(STATUS_WRONG_RANGE, walk(&land, "", "", ""));
 }
 
-TEST("1.5", 0, a_piece_that_fails_ends_the_walk) {
+TEST("range-lookup.5", 0, a_piece_that_fails_ends_the_walk) {
     struct land land = {.borders = "m", .fails = true};
     assert_status(STATUS_DEADLINE, walk(&land, "m", "", ""));
 }

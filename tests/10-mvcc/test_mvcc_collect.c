@@ -68,7 +68,7 @@ static hlc_timestamp bury_many(struct fixture *fixture) {
 
 /* ---- who may still read ---------------------------------------------------------------------- */
 
-TEST("2.1", 0, a_read_below_the_threshold_is_refused_and_one_at_it_is_not) {
+TEST("garbage.1", 0, a_read_below_the_threshold_is_refused_and_one_at_it_is_not) {
     struct fixture fixture;
     start(&fixture);
     hlc_timestamp first = write_key(&fixture, "k", "1"), second = write_key(&fixture, "k", "2");
@@ -82,7 +82,7 @@ TEST("2.1", 0, a_read_below_the_threshold_is_refused_and_one_at_it_is_not) {
 
 /* ---- what stays ------------------------------------------------------------------------------ */
 
-TEST("2.2", 1, a_row_that_was_written_once_stays_however_old_it_is) {
+TEST("garbage.2", 1, a_row_that_was_written_once_stays_however_old_it_is) {
     struct fixture fixture;
     start(&fixture);
     write_key(&fixture, "anna", "hers");
@@ -94,7 +94,7 @@ TEST("2.2", 1, a_row_that_was_written_once_stays_however_old_it_is) {
     finish(&fixture);
 }
 
-TEST("2.2", 1, nothing_goes_that_is_above_the_threshold_or_seen_at_it) {
+TEST("garbage.2", 1, nothing_goes_that_is_above_the_threshold_or_seen_at_it) {
     struct fixture fixture;
     start(&fixture);
     hlc_timestamp threshold = write_key(&fixture, "a", "seen");
@@ -107,7 +107,7 @@ TEST("2.2", 1, nothing_goes_that_is_above_the_threshold_or_seen_at_it) {
     finish(&fixture);
 }
 
-TEST("2.2", 0, thousands_of_new_versions_are_passed_with_one_seek) {
+TEST("garbage.2", 0, thousands_of_new_versions_are_passed_with_one_seek) {
     struct fixture fixture;
     struct write_batch batch;
     struct error error;
@@ -130,7 +130,7 @@ TEST("2.2", 0, thousands_of_new_versions_are_passed_with_one_seek) {
 
 /* ---- what goes ------------------------------------------------------------------------------- */
 
-TEST("2.3", 0, after_a_collection_its_leader_and_the_next_refuse_the_past) {
+TEST("garbage.3", 0, after_a_collection_its_leader_and_the_next_refuse_the_past) {
     struct fixture fixture;
     start(&fixture);
     hlc_timestamp first = write_often(&fixture, "k", "old", MANY);
@@ -146,7 +146,7 @@ TEST("2.3", 0, after_a_collection_its_leader_and_the_next_refuse_the_past) {
     finish(&fixture);
 }
 
-TEST("2.3", 1, what_a_read_at_the_threshold_sees_stays) {
+TEST("garbage.3", 1, what_a_read_at_the_threshold_sees_stays) {
     struct fixture fixture;
     start(&fixture);
     write_often(&fixture, "k", "old", MANY);
@@ -157,7 +157,7 @@ TEST("2.3", 1, what_a_read_at_the_threshold_sees_stays) {
     finish(&fixture);
 }
 
-TEST("2.3", 0, a_deleted_row_leaves_nothing_behind) {
+TEST("garbage.3", 0, a_deleted_row_leaves_nothing_behind) {
     struct fixture fixture;
     start(&fixture);
     write_often(&fixture, "k", "old", MANY);
@@ -166,7 +166,7 @@ TEST("2.3", 0, a_deleted_row_leaves_nothing_behind) {
     finish(&fixture);
 }
 
-TEST("2.4", 1, a_few_old_versions_go_one_by_one) {
+TEST("garbage.4", 1, a_few_old_versions_go_one_by_one) {
     struct fixture fixture;
     start(&fixture);
     write_key(&fixture, "k", "first");
@@ -204,7 +204,7 @@ static enum status write_in_portions(struct engine *engine, const struct write_b
     return STATUS_OK;
 }
 
-TEST("2.4", 0, a_deleted_row_does_not_come_back_while_its_collection_is_applied) {
+TEST("garbage.4", 0, a_deleted_row_does_not_come_back_while_its_collection_is_applied) {
     struct fixture fixture;
     start(&fixture);
     write_key(&fixture, "k", "1");
@@ -233,7 +233,7 @@ static enum status write_threshold_first(struct engine *engine, const struct wri
     return real_ops->write(engine, batch, error);
 }
 
-TEST("2.4", 0, the_threshold_is_written_before_the_first_version_goes) {
+TEST("garbage.4", 0, the_threshold_is_written_before_the_first_version_goes) {
     struct fixture fixture;
     start(&fixture);
     write_key(&fixture, "k", "1");
@@ -248,7 +248,7 @@ TEST("2.4", 0, the_threshold_is_written_before_the_first_version_goes) {
 
 /* ---- many keys as one range ------------------------------------------------------------------ */
 
-TEST("2.5", 0, many_dead_neighbours_go_as_one_range) {
+TEST("garbage.5", 0, many_dead_neighbours_go_as_one_range) {
     struct fixture fixture;
     start(&fixture);
     collect_up_to(&fixture, bury_many(&fixture));
@@ -261,7 +261,7 @@ TEST("2.5", 0, many_dead_neighbours_go_as_one_range) {
     finish(&fixture);
 }
 
-TEST("2.5", 1, a_row_that_lives_among_dead_ones_is_not_part_of_their_range) {
+TEST("garbage.5", 1, a_row_that_lives_among_dead_ones_is_not_part_of_their_range) {
     struct fixture fixture;
     start(&fixture);
     write_key(&fixture, "k21", "replaced");
@@ -296,10 +296,10 @@ static void collect_while_writing(const char *key, const char *story) {
     finish(&fixture);
 }
 
-TEST("2.5", 1, a_row_that_is_written_between_deleted_ones_survives_their_collection) {
+TEST("garbage.5", 1, a_row_that_is_written_between_deleted_ones_survives_their_collection) {
     collect_while_writing("k33", "a put of a new key between deleted ones was in flight");
 }
 
-TEST("2.5", 1, a_deleted_row_that_is_written_again_survives_its_collection) {
+TEST("garbage.5", 1, a_deleted_row_that_is_written_again_survives_its_collection) {
     collect_while_writing("k78", "a put of the last of many deleted keys was in flight");
 }

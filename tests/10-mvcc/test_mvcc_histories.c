@@ -127,20 +127,20 @@ static void play(struct bank *bank, uint64_t seed, const char *step) {
     assert_serializable(&bank->history, seed, step);
 }
 
-RANDOM_TEST("1", 2, a_slow_report_sees_each_transfer_whole_or_not_at_all) {
+RANDOM_TEST("versions", 2, a_slow_report_sees_each_transfer_whole_or_not_at_all) {
     for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++) {
         struct bank bank = {0};
         shelf_start(&bank.shelf);
-        play(&bank, seed, "1");
+        play(&bank, seed, "versions");
         shelf_stop(&bank.shelf);
     }
 }
 
-RANDOM_TEST("2", 0, a_slow_report_that_the_collector_overtakes_is_right_or_refused) {
+RANDOM_TEST("garbage", 0, a_slow_report_that_the_collector_overtakes_is_right_or_refused) {
     for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++) {
         struct fixture node;
         start(&node);
-        play(&(struct bank){.node = &node, .shelf.engine = node.node.engine}, seed, "2");
+        play(&(struct bank){.node = &node, .shelf.engine = node.node.engine}, seed, "garbage");
         finish(&node);
     }
 }

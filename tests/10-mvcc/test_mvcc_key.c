@@ -27,7 +27,7 @@ static void encode_prefix(struct buf *out, struct slice key) {
     out->len -= sizeof(hlc_timestamp);
 }
 
-TEST("1.1", 0, a_prefix_lies_in_the_space_of_the_data) {
+TEST("versions.1", 0, a_prefix_lies_in_the_space_of_the_data) {
     struct buf prefix = BUF_INIT;
     encode_prefix(&prefix, SLICE_LITERAL("anna"));
     if (prefix.len == 0 || prefix.data[0] != STORE_SPACE_DATA)
@@ -35,7 +35,7 @@ TEST("1.1", 0, a_prefix_lies_in_the_space_of_the_data) {
     buf_deinit(&prefix);
 }
 
-TEST("1.1", 0, prefixes_sort_as_their_keys_and_none_begins_with_another) {
+TEST("versions.1", 0, prefixes_sort_as_their_keys_and_none_begins_with_another) {
     for (size_t i = 1; i < KEYS; i++) {
         struct buf lower = BUF_INIT, higher = BUF_INIT;
         encode_prefix(&lower, key_at(i - 1));
@@ -51,7 +51,7 @@ TEST("1.1", 0, prefixes_sort_as_their_keys_and_none_begins_with_another) {
     }
 }
 
-TEST("1.1", 0, keys_order_by_user_key_then_newest_first) {
+TEST("versions.1", 0, keys_order_by_user_key_then_newest_first) {
     static const hlc_timestamp moments[] = {HLC_MAX, 256, 255, 1};
     struct buf previous = BUF_INIT, next = BUF_INIT;
     for (size_t i = 0; i < KEYS; i++) {
@@ -72,7 +72,7 @@ TEST("1.1", 0, keys_order_by_user_key_then_newest_first) {
     buf_deinit(&next);
 }
 
-TEST("1.1", 0, an_engine_key_comes_apart_into_key_and_timestamp) {
+TEST("versions.1", 0, an_engine_key_comes_apart_into_key_and_timestamp) {
     for (size_t i = 0; i < KEYS; i++) {
         struct buf encoded = BUF_INIT, decoded = BUF_INIT;
         hlc_timestamp timestamp;

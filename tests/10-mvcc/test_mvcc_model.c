@@ -40,7 +40,7 @@ static void encode_by_hand(struct buf *out, struct slice key) {
     buf_append(out, "\x00\x01", 2);
 }
 
-PROPERTY_TEST("1.1", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 200) {
+PROPERTY_TEST("versions.1", 0, an_engine_key_is_appended_in_the_format_of_the_lesson, 200) {
     struct buf expected = BUF_INIT, out = BUF_INIT;
     struct slice before = draw_slice(2, "x"), key = draw_slice(6, NULL);
     hlc_timestamp timestamp = draw_u64(0, HLC_MAX);
@@ -89,16 +89,16 @@ static void check_write(struct slice key, hlc_timestamp timestamp, bool deletes,
     write_batch_deinit(&batch);
 }
 
-TEST("1.1", 1, a_value_and_a_tombstone_are_written_under_their_engine_keys) {
+TEST("versions.1", 1, a_value_and_a_tombstone_are_written_under_their_engine_keys) {
     check_write(SLICE_LITERAL("b"), 4, false, SLICE_LITERAL("flint"));
     check_write(SLICE_LITERAL("c"), 3, true, SLICE_EMPTY);
 }
 
-TEST("1.1", 0, an_empty_value_is_not_written_as_a_tombstone) {
+TEST("versions.1", 0, an_empty_value_is_not_written_as_a_tombstone) {
     check_write(SLICE_LITERAL("b"), 4, false, SLICE_EMPTY);
 }
 
-PROPERTY_TEST("1.1", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
+PROPERTY_TEST("versions.1", 1, a_put_or_a_delete_adds_one_version_to_the_batch, 200) {
     struct slice key = draw_slice(6, NULL);
     hlc_timestamp timestamp = draw_u64(1, HLC_MAX);
     bool deletes = draw_bool();
@@ -150,7 +150,8 @@ static hlc_timestamp draw_moment(hlc_timestamp base) {
     return draw_chance(10) ? draw_u64(0, HLC_MAX) : base + draw_u64(0, 2 * VERSIONS);
 }
 
-PROPERTY_TEST("1.1", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp, 80) {
+PROPERTY_TEST("versions.1", 2, a_point_read_describes_the_newest_version_at_or_below_its_timestamp,
+              80) {
     struct shelf shelf;
     struct mvcc_points points;
     struct error error;
@@ -174,7 +175,7 @@ PROPERTY_TEST("1.1", 2, a_point_read_describes_the_newest_version_at_or_below_it
     shelf_stop(&shelf);
 }
 
-TEST("1.1", 0, a_stored_version_without_its_kind_byte_is_corruption) {
+TEST("versions.1", 0, a_stored_version_without_its_kind_byte_is_corruption) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version out;
@@ -232,7 +233,7 @@ static size_t check_scan(struct shelf *shelf, size_t first, size_t end,
     return rows;
 }
 
-RANDOM_TEST("1.4", 2, the_scan_in_the_example_of_the_lesson_yields_its_two_rows) {
+RANDOM_TEST("versions.4", 2, the_scan_in_the_example_of_the_lesson_yields_its_two_rows) {
     enum { A = 1, B = 6, C, D };
     struct shelf shelf;
     shelf_start(&shelf);
@@ -247,7 +248,7 @@ RANDOM_TEST("1.4", 2, the_scan_in_the_example_of_the_lesson_yields_its_two_rows)
     shelf_stop(&shelf);
 }
 
-PROPERTY_TEST("1.4", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
+PROPERTY_TEST("versions.4", 2, a_scan_yields_the_visible_version_of_each_key_in_few_moves, 100) {
     struct shelf shelf;
     harness_memory_tmpdir();
     shelf_start(&shelf);
@@ -264,7 +265,7 @@ PROPERTY_TEST("1.4", 2, a_scan_yields_the_visible_version_of_each_key_in_few_mov
 
 /* ---- garbage collection --------------------------------------------------------------------- */
 
-PROPERTY_TEST("2.1", 0, a_read_is_admitted_exactly_if_it_is_at_or_above_the_threshold, 100) {
+PROPERTY_TEST("garbage.1", 0, a_read_is_admitted_exactly_if_it_is_at_or_above_the_threshold, 100) {
     struct shelf shelf;
     struct write_batch batch;
     struct error error = {0};
@@ -295,7 +296,8 @@ PROPERTY_TEST("2.1", 0, a_read_is_admitted_exactly_if_it_is_at_or_above_the_thre
     shelf_stop(&shelf);
 }
 
-PROPERTY_TEST("2.3", 0, a_threshold_goes_into_the_batch_and_except_in_a_dry_run_into_memory, 100) {
+PROPERTY_TEST("garbage.3", 0, a_threshold_goes_into_the_batch_and_except_in_a_dry_run_into_memory,
+              100) {
     struct mvcc_threshold threshold = {.range = draw_u64(1, UINT64_MAX), .term = 3, .allowed = 5};
     struct write_batch batch, expected;
     struct evaluation evaluation = {.batch = &batch, .term = 3, .rehearsal = draw_bool()};
@@ -435,7 +437,7 @@ static size_t check_collection(struct fixture *fixture, hlc_timestamp threshold,
     return keys_with_garbage;
 }
 
-RANDOM_TEST("2.5", 1, the_collection_of_the_worked_trace_cleans_two_of_its_three_keys) {
+RANDOM_TEST("garbage.5", 1, the_collection_of_the_worked_trace_cleans_two_of_its_three_keys) {
     enum { ANNA = 1, BERT = 6, CARL };
     struct fixture fixture;
     start(&fixture);
@@ -448,7 +450,7 @@ RANDOM_TEST("2.5", 1, the_collection_of_the_worked_trace_cleans_two_of_its_three
     finish(&fixture);
 }
 
-PROPERTY_TEST("2.5", 1, a_collection_deletes_exactly_the_garbage_and_changes_no_read, 200) {
+PROPERTY_TEST("garbage.5", 1, a_collection_deletes_exactly_the_garbage_and_changes_no_read, 200) {
     struct fixture fixture;
     harness_memory_tmpdir();
     start(&fixture);

@@ -108,7 +108,7 @@ static struct mvcc_scan_options at(hlc_timestamp timestamp) {
 
 /* ---- one key --------------------------------------------------------------------------------- */
 
-TEST("1.1", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
+TEST("versions.1", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     static const char held[] = "k was written at 10 and at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -121,7 +121,7 @@ TEST("1.1", 2, a_read_sees_the_newest_version_at_or_below_its_timestamp) {
     shelf_stop(&shelf);
 }
 
-TEST("1.1", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
+TEST("versions.1", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     static const char held[] = "anna was written at 20, bert at 10";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -133,7 +133,7 @@ TEST("1.1", 2, a_key_that_is_not_there_yet_does_not_get_its_neighbours_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.1", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
+TEST("versions.1", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     static const char held[] = "k was written at 10, deleted at 20, and set to \"\" at 30";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -146,7 +146,7 @@ TEST("1.1", 2, a_tombstone_hides_what_is_older_and_an_empty_value_is_a_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.1", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
+TEST("versions.1", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombstone) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -170,7 +170,7 @@ TEST("1.1", 0, a_read_tells_when_its_version_was_written_even_if_it_is_a_tombsto
     shelf_stop(&shelf);
 }
 
-TEST("1.1", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
+TEST("versions.1", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
     struct shelf shelf;
     struct mvcc_points points;
     struct mvcc_version version;
@@ -189,14 +189,14 @@ TEST("1.1", 0, a_seek_that_would_block_is_not_taken_for_a_missing_key) {
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
-TEST("1.2", 2, a_scan_of_an_empty_engine_has_no_row) {
+TEST("versions.2", 2, a_scan_of_an_empty_engine_has_no_row) {
     struct shelf shelf;
     shelf_start(&shelf);
     expect_scan(&shelf, at(99), "", "nothing was written");
     shelf_stop(&shelf);
 }
 
-TEST("1.3", 2, the_first_row_is_the_newest_version_at_or_below_the_snapshot) {
+TEST("versions.3", 2, the_first_row_is_the_newest_version_at_or_below_the_snapshot) {
     struct shelf shelf;
     shelf_start(&shelf);
     for (hlc_timestamp timestamp = 10; timestamp <= 90; timestamp += 10)
@@ -215,7 +215,7 @@ TEST("1.3", 2, the_first_row_is_the_newest_version_at_or_below_the_snapshot) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
+TEST("versions.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "a", 10, "old");
@@ -225,7 +225,7 @@ TEST("1.4", 2, a_scan_shows_each_key_once_with_its_newest_value) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_scan_leaves_a_key_however_many_older_versions_it_has) {
+TEST("versions.4", 2, a_scan_leaves_a_key_however_many_older_versions_it_has) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "b", 1, "old");
@@ -240,7 +240,7 @@ TEST("1.4", 2, a_scan_leaves_a_key_however_many_older_versions_it_has) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
+TEST("versions.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones) {
     static const char held[] = "a, b and c were written, then b was deleted";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -254,7 +254,7 @@ TEST("1.4", 2, a_scan_leaves_out_deleted_keys_unless_it_is_asked_for_tombstones)
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
+TEST("versions.4", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     static const char held[] = "both had 100 at 10; 30 moved at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -268,7 +268,7 @@ TEST("1.4", 2, a_report_adds_up_though_money_has_moved_since_it_began) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
+TEST("versions.4", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_them) {
     static const char held[] = "c and d were written at 10; a, b, c, cc and e at 20";
     struct shelf shelf;
     shelf_start(&shelf);
@@ -283,7 +283,7 @@ TEST("1.4", 2, a_scan_passes_keys_that_did_not_exist_yet_and_misses_none_behind_
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 2, a_key_with_many_versions_that_are_all_too_new_has_no_row) {
+TEST("versions.4", 2, a_key_with_many_versions_that_are_all_too_new_has_no_row) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "b", 10, "old");
@@ -295,7 +295,7 @@ TEST("1.4", 2, a_key_with_many_versions_that_are_all_too_new_has_no_row) {
     shelf_stop(&shelf);
 }
 
-TEST("1.4", 0, a_scan_knows_whether_it_has_passed_something_newer) {
+TEST("versions.4", 0, a_scan_knows_whether_it_has_passed_something_newer) {
     struct shelf shelf;
     shelf_start(&shelf);
     shelf_write(&shelf, "k", 10, "old");
@@ -328,7 +328,7 @@ static int moves_over_one_key(hlc_timestamp snapshot) {
     return moves;
 }
 
-TEST("1.4", 3, a_scan_seeks_past_many_newer_versions) {
+TEST("versions.4", 3, a_scan_seeks_past_many_newer_versions) {
     int moves = moves_over_one_key(1);
     if (moves > MOVES_A_ROW)
         fail_msg("a scan took %d moves for a key with 999 versions that are too new: "
@@ -336,7 +336,7 @@ TEST("1.4", 3, a_scan_seeks_past_many_newer_versions) {
                  moves);
 }
 
-TEST("1.4", 3, a_scan_seeks_past_many_older_versions) {
+TEST("versions.4", 3, a_scan_seeks_past_many_older_versions) {
     int moves = moves_over_one_key(1000);
     if (moves > MOVES_A_ROW)
         fail_msg("a scan took %d moves for a key with 999 versions below the visible one: "
@@ -344,7 +344,7 @@ TEST("1.4", 3, a_scan_seeks_past_many_older_versions) {
                  moves);
 }
 
-TEST("1.4", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
+TEST("versions.4", 3, a_scan_over_rows_with_many_versions_takes_few_steps) {
     enum { ROWS = 20, VERSIONS = 1000 };
     struct shelf shelf;
     char key[16];

@@ -15,7 +15,7 @@ static struct txn *alice_goes_home(void) {
     return alice;
 }
 
-TEST("1.1", 1, a_commit_waits_for_a_write_under_way_to_a_key_that_it_has_read) {
+TEST("validation.1", 1, a_commit_waits_for_a_write_under_way_to_a_key_that_it_has_read) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct txn *alice = alice_goes_home();
     somebody_latches("bob", SPAN_WRITE);
@@ -25,7 +25,7 @@ TEST("1.1", 1, a_commit_waits_for_a_write_under_way_to_a_key_that_it_has_read) {
     stage_close();
 }
 
-TEST("1.1", 1, a_commit_waits_for_another_one_that_has_read_what_it_writes) {
+TEST("validation.1", 1, a_commit_waits_for_another_one_that_has_read_what_it_writes) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct txn *alice = alice_goes_home();
     somebody_latches("alice", SPAN_READ);
@@ -35,7 +35,7 @@ TEST("1.1", 1, a_commit_waits_for_another_one_that_has_read_what_it_writes) {
     stage_close();
 }
 
-TEST("1.1", 1, a_commit_latches_every_key_that_it_reads_or_writes) {
+TEST("validation.1", 1, a_commit_latches_every_key_that_it_reads_or_writes) {
     static const char *const keys[] = {"read 1",  "read 2",  "read 3",
                                        "write 1", "write 2", "write 3"};
     char story[96];
@@ -66,7 +66,7 @@ static struct part scanner(void) {
                          .value = "home"};
 }
 
-TEST("1.1", 1, a_commit_latches_the_whole_of_a_span_that_it_has_read) {
+TEST("validation.1", 1, a_commit_latches_the_whole_of_a_span_that_it_has_read) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct part part = scanner();
     somebody_latches("carol", SPAN_WRITE);
@@ -86,7 +86,7 @@ static bool skipped_write_waits_for(enum span_access access) {
     return waits;
 }
 
-TEST("1.2", 1, a_commit_latches_a_skipped_write_as_a_read) {
+TEST("validation.2", 1, a_commit_latches_a_skipped_write_as_a_read) {
     if (!skipped_write_waits_for(SPAN_WRITE))
         fail_msg("A write with `skip` set relies on its key being absent, but does not wait for a "
                  "write to that key.");
@@ -96,7 +96,7 @@ TEST("1.2", 1, a_commit_latches_a_skipped_write_as_a_read) {
 
 /* ---- occ_commit ------------------------------------------------------------------------------ */
 
-TEST("1.2", 3, all_writes_of_a_commit_appear_and_its_client_learns_when) {
+TEST("validation.2", 3, all_writes_of_a_commit_appear_and_its_client_learns_when) {
     stage_open((struct node_options){0});
     hlc_timestamp before = this_moment();
     struct txn *txn = begins();
@@ -110,7 +110,7 @@ TEST("1.2", 3, all_writes_of_a_commit_appear_and_its_client_learns_when) {
     stage_close();
 }
 
-TEST("1.2", 3, a_snapshot_from_before_a_commit_does_not_show_it) {
+TEST("validation.2", 3, a_snapshot_from_before_a_commit_does_not_show_it) {
     stage_open((struct node_options){0});
     struct txn *early = begins();
     reads(early, "bob", 0);
@@ -121,7 +121,7 @@ TEST("1.2", 3, a_snapshot_from_before_a_commit_does_not_show_it) {
     stage_close();
 }
 
-TEST("1.2", 4, the_record_of_a_commit_is_found_under_its_commit_id) {
+TEST("validation.2", 4, the_record_of_a_commit_is_found_under_its_commit_id) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
     struct verdict first = sends_commit(&part);
@@ -131,7 +131,7 @@ TEST("1.2", 4, the_record_of_a_commit_is_found_under_its_commit_id) {
     stage_close();
 }
 
-TEST("1.2", 4, a_commit_that_arrives_twice_takes_effect_once) {
+TEST("validation.2", 4, a_commit_that_arrives_twice_takes_effect_once) {
     stage_open((struct node_options){0});
     struct part leave = {.id = new_id(&stage), .writes = "alice", .value = "home"};
     struct verdict first = sends_commit(&leave);
@@ -159,7 +159,7 @@ static size_t count_recent_writes(hlc_timestamp after) {
     return count;
 }
 
-TEST("1.2", 4, a_duplicate_of_a_commit_writes_nothing) {
+TEST("validation.2", 4, a_duplicate_of_a_commit_writes_nothing) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
     hlc_timestamp before = this_moment();
@@ -176,7 +176,7 @@ static void do_raise_floor(void *arg) {
     raise_floor(&stage, 0, 0);
 }
 
-TEST("1.2", 4, a_commit_whose_abort_is_on_record_stays_aborted) {
+TEST("validation.2", 4, a_commit_whose_abort_is_on_record_stays_aborted) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
     somebody_writes("bob", "on");
@@ -189,7 +189,7 @@ TEST("1.2", 4, a_commit_whose_abort_is_on_record_stays_aborted) {
 
 /* ---- occ_validate ---------------------------------------------------------------------------- */
 
-TEST("1.4", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
+TEST("validation.4", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_open((struct node_options){0});
     somebody_writes("alice", "on");
     somebody_writes("bob", "on");
@@ -203,7 +203,7 @@ TEST("1.4", 2, of_two_doctors_who_each_rely_on_the_other_only_one_goes_home) {
     stage_close();
 }
 
-TEST("1.4", 4, a_duplicate_of_a_commit_is_not_validated_again) {
+TEST("validation.4", 4, a_duplicate_of_a_commit_is_not_validated_again) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage),
                         .reads = "alice",
@@ -218,7 +218,7 @@ TEST("1.4", 4, a_duplicate_of_a_commit_is_not_validated_again) {
     stage_close();
 }
 
-TEST("1.4", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
+TEST("validation.4", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
     stage_open((struct node_options){0});
     somebody_writes("bob", "on");
     struct txn *alice = alice_goes_home();
@@ -230,7 +230,7 @@ TEST("1.4", 2, a_commit_does_not_mind_changes_to_what_it_has_not_read) {
     stage_close();
 }
 
-TEST("1.4", 2, a_key_that_was_absent_must_still_be_absent) {
+TEST("validation.4", 2, a_key_that_was_absent_must_still_be_absent) {
     stage_open((struct node_options){0});
     struct txn *alice = alice_goes_home();
     somebody_writes("bob", "on");
@@ -239,7 +239,7 @@ TEST("1.4", 2, a_key_that_was_absent_must_still_be_absent) {
     stage_close();
 }
 
-TEST("1.4", 2, a_key_that_appears_in_a_scanned_span_is_a_conflict) {
+TEST("validation.4", 2, a_key_that_appears_in_a_scanned_span_is_a_conflict) {
     stage_open((struct node_options){0});
     somebody_writes("bob", "on");
     struct part part = scanner();
@@ -249,7 +249,7 @@ TEST("1.4", 2, a_key_that_appears_in_a_scanned_span_is_a_conflict) {
     stage_close();
 }
 
-TEST("1.4", 2, a_write_exactly_at_the_snapshot_is_no_conflict) {
+TEST("validation.4", 2, a_write_exactly_at_the_snapshot_is_no_conflict) {
     stage_open((struct node_options){0});
     struct part first = {.id = new_id(&stage), .writes = "bob", .value = "on"};
     hlc_timestamp written = sends_commit(&first).timestamp;
@@ -260,7 +260,7 @@ TEST("1.4", 2, a_write_exactly_at_the_snapshot_is_no_conflict) {
     stage_close();
 }
 
-TEST("1.4", 0, a_conflict_names_the_key_that_has_changed) {
+TEST("validation.4", 0, a_conflict_names_the_key_that_has_changed) {
     stage_open((struct node_options){0});
     struct part part = {.id = new_id(&stage),
                         .reads = "bob",
@@ -277,7 +277,7 @@ TEST("1.4", 0, a_conflict_names_the_key_that_has_changed) {
     stage_close();
 }
 
-TEST("1.4", 1, two_commits_that_have_read_the_same_key_do_not_wait_for_each_other) {
+TEST("validation.4", 1, two_commits_that_have_read_the_same_key_do_not_wait_for_each_other) {
     stage_open((struct node_options){.nobody_resolves = true});
     struct txn *alice = alice_goes_home();
     somebody_latches("bob", SPAN_READ);
@@ -302,27 +302,27 @@ static struct txn *reads_three_and_loses_her_leader(const char *changed) {
     return alice;
 }
 
-TEST("1.4", 2, a_new_leader_finds_a_change_in_the_engine) {
+TEST("validation.4", 2, a_new_leader_finds_a_change_in_the_engine) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("carol"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The second of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
+TEST("validation.4", 2, a_new_leader_looks_at_the_last_of_the_reads_too) {
     expect_commit(STATUS_CONFLICT, reads_three_and_loses_her_leader("dave"),
                   "Alice has read \"bob\", \"carol\" and \"dave\". The last of them has changed, "
                   "under an earlier leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_does_not_take_old_versions_for_changes) {
+TEST("validation.4", 2, a_new_leader_does_not_take_old_versions_for_changes) {
     expect_commit(STATUS_OK, reads_three_and_loses_her_leader("erin"),
                   "Alice has read three keys, and none has changed. Her range has a new leader");
     stage_close();
 }
 
-TEST("1.4", 2, a_new_leader_searches_the_whole_of_a_span) {
+TEST("validation.4", 2, a_new_leader_searches_the_whole_of_a_span) {
     stage_open((struct node_options){0});
     struct part part = scanner();
     somebody_writes("carol", "on");
@@ -340,7 +340,7 @@ static void refresh_up_to_own_snapshot(void *arg) {
                  "changed. Only versions in (after, upto] are changes.");
 }
 
-TEST("1.4", 0, only_versions_within_the_interval_are_changes) {
+TEST("validation.4", 0, only_versions_within_the_interval_are_changes) {
     stage_open((struct node_options){0});
     struct part first = {.id = new_id(&stage), .writes = "bob", .value = "on"};
     struct part reader = {.reads = "bob", .read_timestamp = sends_commit(&first).timestamp};
@@ -352,7 +352,7 @@ TEST("1.4", 0, only_versions_within_the_interval_are_changes) {
     stage_close();
 }
 
-TEST("1.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
+TEST("validation.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchanged) {
     stage_open((struct node_options){.would_block_percent = 50});
     for (int i = 0; i < 20; i++) {
         struct part part = scanner();
@@ -365,7 +365,7 @@ TEST("1.4", 2, a_read_that_the_engine_cannot_do_at_once_does_not_count_as_unchan
     stage_close();
 }
 
-TEST("1.4", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
+TEST("validation.4", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
     char key[16];
     stage_open((struct node_options){0});
     struct txn *alice = alice_goes_home();
@@ -385,7 +385,7 @@ TEST("1.4", 2, a_search_that_is_too_long_for_the_event_loop_misses_nothing) {
 
 static void insert_in_vain(void *txn) { assert_status(STATUS_EXISTS, txn_commit(txn, NULL)); }
 
-TEST("1", 0, an_insert_is_not_told_that_its_key_exists_by_a_leader_that_may_be_deposed) {
+TEST("validation", 0, an_insert_is_not_told_that_its_key_exists_by_a_leader_that_may_be_deposed) {
     stage_open((struct node_options){0});
     somebody_writes("alice", "on");
     struct txn *txn = begins();
@@ -401,7 +401,7 @@ TEST("1", 0, an_insert_is_not_told_that_its_key_exists_by_a_leader_that_may_be_d
     stage_close();
 }
 
-TEST("1", 0, a_commit_is_refused_when_its_keys_have_changed_their_meaning) {
+TEST("validation", 0, a_commit_is_refused_when_its_keys_have_changed_their_meaning) {
     stage_open((struct node_options){0});
     struct txn *txn = begins(), *change = begins();
     txn_expect_fence(txn, SLICE_LITERAL("t"), this_moment());

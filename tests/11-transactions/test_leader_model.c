@@ -44,7 +44,8 @@ static void change_leader(void) {
 
 /* ---- whole transactions --------------------------------------------------------------------- */
 
-PROPERTY_TEST("1.4", 1, a_commit_waits_exactly_if_a_latch_conflicts_with_one_of_its_keys, 60) {
+PROPERTY_TEST("validation.4", 1, a_commit_waits_exactly_if_a_latch_conflicts_with_one_of_its_keys,
+              60) {
     size_t latched = draw_below(KEYS), written = draw_below(KEYS);
     bool is_exclusive = draw_bool(), waits = false;
     stage_open((struct node_options){0});
@@ -100,7 +101,8 @@ static void run_client(struct client *client, int name) {
     }
 }
 
-PROPERTY_TEST("1.4", 2, a_commit_is_rejected_exactly_if_something_that_it_read_has_changed, 100) {
+PROPERTY_TEST("validation.4", 2, a_commit_is_rejected_exactly_if_something_that_it_read_has_changed,
+              100) {
     struct client clients[CLIENTS] = {{0}};
     open_range();
     for (size_t i = 0; draw_more(i, 2 * OPERATIONS); i++) {
@@ -118,7 +120,8 @@ static void commit_doctor(void *txn) {
     assert_status(arrivals++ == 0 ? STATUS_OK : STATUS_CONFLICT, txn_commit(txn, NULL));
 }
 
-RANDOM_TEST("1.4", 1, of_the_two_concurrent_commits_of_the_worked_trace_the_second_is_rejected) {
+RANDOM_TEST("validation.4", 1,
+            of_the_two_concurrent_commits_of_the_worked_trace_the_second_is_rejected) {
     stage_open((struct node_options){0});
     somebody_writes("alice", "on");
     somebody_writes("bob", "on");
@@ -252,10 +255,10 @@ static void run_voters(bool recovers) {
     stage_close();
 }
 
-PROPERTY_TEST("2.4", 4, votes_never_change_and_latches_last_until_the_decision, 100) {
+PROPERTY_TEST("two-phase.4", 4, votes_never_change_and_latches_last_until_the_decision, 100) {
     run_voters(false);
 }
 
-PROPERTY_TEST("3.1", 1, probes_and_new_leaders_change_no_vote_and_lose_no_latch, 100) {
+PROPERTY_TEST("coordinator.1", 1, probes_and_new_leaders_change_no_vote_and_lose_no_latch, 100) {
     run_voters(true);
 }

@@ -43,7 +43,7 @@ static struct span scan(const char *start, const char *end) {
     return span_range(0, slice_of(start, 1), slice_of(end, 1));
 }
 
-TEST("1.3", 2, a_write_after_the_snapshot_to_a_key_that_was_read_is_a_conflict) {
+TEST("validation.3", 2, a_write_after_the_snapshot_to_a_key_that_was_read_is_a_conflict) {
     struct span reads[] = {key_read("a"), key_read("c")};
     char conflict = find_conflict((struct write[]){{'c', 12}, {'b', 13}}, 2, reads, 2, 11);
     assert_holds(2, conflict != NO_CONFLICT,
@@ -51,7 +51,7 @@ TEST("1.3", 2, a_write_after_the_snapshot_to_a_key_that_was_read_is_a_conflict) 
     assert_holds(0, conflict == 'c', "the conflict is on \"c\", but *key is \"%c\"", conflict);
 }
 
-TEST("1.3", 2, a_write_that_the_snapshot_includes_is_no_conflict) {
+TEST("validation.3", 2, a_write_that_the_snapshot_includes_is_no_conflict) {
     struct span read = key_read("a");
     assert_holds(2, find_conflict((struct write[]){{'a', 10}}, 1, &read, 1, 11) == NO_CONFLICT,
                  "a write at 10 counts as a conflict, although the snapshot at 11 includes it");
@@ -59,7 +59,7 @@ TEST("1.3", 2, a_write_that_the_snapshot_includes_is_no_conflict) {
                  "a write at 11 counts as a conflict, although the snapshot at 11 includes it");
 }
 
-TEST("1.3", 2, a_phantom_is_a_conflict) {
+TEST("validation.3", 2, a_phantom_is_a_conflict) {
     struct span read = scan("b", "d");
     assert_holds(2, find_conflict((struct write[]){{'c', 12}}, 1, &read, 1, 11) != NO_CONFLICT,
                  "\"c\" was inserted into the scanned span [b, d), but no conflict was found");
@@ -67,7 +67,7 @@ TEST("1.3", 2, a_phantom_is_a_conflict) {
                  "a write of \"d\" counts as a conflict, although [b, d) excludes it");
 }
 
-TEST("1.3", 2, an_old_write_in_the_history_does_not_end_the_search) {
+TEST("validation.3", 2, an_old_write_in_the_history_does_not_end_the_search) {
     struct span read = key_read("a");
     assert_holds(
         2, find_conflict((struct write[]){{'a', 12}, {'b', 9}}, 2, &read, 1, 11) != NO_CONFLICT,
@@ -75,7 +75,8 @@ TEST("1.3", 2, an_old_write_in_the_history_does_not_end_the_search) {
         "is not in timestamp order");
 }
 
-PROPERTY_TEST("1.3", 2, any_history_conflicts_exactly_if_a_later_write_lies_in_a_read, 2000) {
+PROPERTY_TEST("validation.3", 2, any_history_conflicts_exactly_if_a_later_write_lies_in_a_read,
+              2000) {
     static const char keys[] = "abcdefghijklm";
     struct span reads[READS_MAX];
     bool is_read[sizeof(keys)] = {false};

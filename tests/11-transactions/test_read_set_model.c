@@ -80,13 +80,15 @@ static void add_and_compact(unsigned compact_percent) {
     read_set_deinit(&model.set);
 }
 
-PROPERTY_TEST("4.1", 2, a_read_set_covers_exactly_what_was_added, 1500) { add_and_compact(0); }
+PROPERTY_TEST("phantoms.1", 2, a_read_set_covers_exactly_what_was_added, 1500) {
+    add_and_compact(0);
+}
 
-PROPERTY_TEST("4.3", 2, joining_spans_that_overlap_changes_no_coverage, 500) {
+PROPERTY_TEST("phantoms.3", 2, joining_spans_that_overlap_changes_no_coverage, 500) {
     add_and_compact(50);
 }
 
-RANDOM_TEST("4.3", 2, the_read_set_of_the_worked_trace_has_the_spans_that_the_lesson_shows) {
+RANDOM_TEST("phantoms.3", 2, the_read_set_of_the_worked_trace_has_the_spans_that_the_lesson_shows) {
     enum { B = 1, D, E, F, H, M, T = 8, W };
     struct modelled_set model = {0};
     read_set_init(&model.set);
@@ -102,7 +104,7 @@ RANDOM_TEST("4.3", 2, the_read_set_of_the_worked_trace_has_the_spans_that_the_le
     read_set_deinit(&model.set);
 }
 
-PROPERTY_TEST("4.2", 1, a_scan_adds_to_the_read_set_exactly_what_its_level_requires, 80) {
+PROPERTY_TEST("phantoms.2", 1, a_scan_adds_to_the_read_set_exactly_what_its_level_requires, 80) {
     static const char *const levels[] = {"TXN_SERIALIZABLE", "TXN_SNAPSHOT", "TXN_READ_COMMITTED"};
     size_t start = draw_below(KEYS), end = KEYS - draw_below(KEYS - start), level = draw_below(3);
     unsigned rows = 0;
@@ -154,8 +156,8 @@ static size_t check_joined(const struct span *joined, size_t first, size_t count
     return n + 1;
 }
 
-PROPERTY_TEST("4.4", 2, joined_neighbours_cover_all_that_was_read_and_end_with_the_last_of_them,
-              6) {
+PROPERTY_TEST("phantoms.4", 2,
+              joined_neighbours_cover_all_that_was_read_and_end_with_the_last_of_them, 6) {
     struct read_set set;
     unsigned ranges = (unsigned)draw_below(256);
     size_t count = READ_SET_MAX - draw_below(4), next = 0;

@@ -35,7 +35,7 @@ static struct scripted_range {
 static struct kv scripted_kv;
 static struct co *stopping; /* is cancelled while the ranges hold its PREPAREs; NULL: none */
 
-/* Replaces txn_keep_asking, which needs lesson 3. Asking again would not help here. */
+/* Replaces txn_keep_asking, which needs lesson 11.4. Asking again would not help here. */
 static enum txn_fate ask_once(struct txn *txn, struct txn_id commit_id,
                               const struct slice *participants, size_t count,
                               struct txn_patience *patience, hlc_timestamp *timestamp) {
@@ -217,32 +217,32 @@ static void expect_no_probe(void) {
                  "the replies determine the outcome, but the client has to wait for a PROBE");
 }
 
-TEST("2.5", 2, two_yes_votes_commit_after_one_round_of_messages) {
+TEST("two-phase.5", 2, two_yes_votes_commit_after_one_round_of_messages) {
     open_ranges(VOTES_YES, VOTES_YES);
     expect_committed();
     expect_no_probe();
     stage_close();
 }
 
-TEST("2.5", 1, a_no_vote_aborts_in_both_ranges) {
+TEST("two-phase.5", 1, a_no_vote_aborts_in_both_ranges) {
     open_ranges(VOTES_YES, VOTES_NO);
     expect_aborted(STATUS_CONFLICT);
     stage_close();
 }
 
-TEST("2.5", 1, a_lost_yes_vote_is_found_as_in_the_example_of_the_lesson) {
+TEST("two-phase.5", 1, a_lost_yes_vote_is_found_as_in_the_example_of_the_lesson) {
     open_ranges(VOTES_YES, LOSES_ITS_YES);
     expect_committed();
     stage_close();
 }
 
-TEST("2.5", 1, no_decision_is_sent_while_a_vote_is_unknown) {
+TEST("two-phase.5", 1, no_decision_is_sent_while_a_vote_is_unknown) {
     open_ranges(VOTES_YES, IS_DOWN);
     expect_unknown();
     stage_close();
 }
 
-TEST("2.5", 0, each_attempt_has_a_new_commit_id) {
+TEST("two-phase.5", 0, each_attempt_has_a_new_commit_id) {
     open_ranges(VOTES_YES, IS_CROWDED);
     enum status status = commits(transfer(begins()));
     assert_holds(0, ranges[1].prepares > 1, "an attempt that was CROWDED is not retried");
@@ -259,7 +259,7 @@ static void commit_while_stopping(void *status) {
     *(enum status *)status = txn_commit(txn, NULL);
 }
 
-TEST("2.5", 1, a_gateway_that_stops_before_the_votes_arrive_reports_an_unknown_outcome) {
+TEST("two-phase.5", 1, a_gateway_that_stops_before_the_votes_arrive_reports_an_unknown_outcome) {
     enum status status;
     open_ranges(VOTES_YES, VOTES_YES);
     note("the node stops before the replies arrive, so all votes are missing");
@@ -285,7 +285,7 @@ static void open_any_ranges(void) {
     open_ranges(apple, (enum behaviour)draw_u64(VOTES_YES, FORGETS));
 }
 
-EXHAUSTIVE_TEST("2.5", 1, the_client_and_the_ranges_are_told_what_the_votes_determine) {
+EXHAUSTIVE_TEST("two-phase.5", 1, the_client_and_the_ranges_are_told_what_the_votes_determine) {
     open_any_ranges();
     if (any_range(VOTES_NO)) {
         expect_aborted(STATUS_CONFLICT);
@@ -302,7 +302,7 @@ EXHAUSTIVE_TEST("2.5", 1, the_client_and_the_ranges_are_told_what_the_votes_dete
 
 /* LeakSanitizer misses blocks that were allocated on a coroutine, so this test measures the heap.
  * The first few commits may still grow buffers. */
-EXHAUSTIVE_TEST("2.5", 0, the_round_is_freed_whatever_the_outcome) {
+EXHAUSTIVE_TEST("two-phase.5", 0, the_round_is_freed_whatever_the_outcome) {
     enum { WARM_UP_COMMITS = 4, MEASURED_COMMITS = 8 };
     size_t before_bytes = 0;
     open_ranges(VOTES_YES, (enum behaviour)draw_u64(VOTES_YES, FORGETS));

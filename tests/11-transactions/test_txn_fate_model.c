@@ -29,7 +29,7 @@ static void open_transfer(bool ranges_probe) {
         .range = 1, .id = apple.id, .writes = "pear", .value = "150", .other = "apple"};
 }
 
-RANDOM_TEST("2.4", 2, the_transfer_of_the_worked_trace_commits_at_the_later_vote) {
+RANDOM_TEST("two-phase.4", 2, the_transfer_of_the_worked_trace_commits_at_the_later_vote) {
     open_transfer(false);
     hlc_timestamp first = gets_prepared(&apple), second = gets_prepared(&pear);
     assert_true(first < second);
@@ -44,7 +44,8 @@ RANDOM_TEST("2.4", 2, the_transfer_of_the_worked_trace_commits_at_the_later_vote
     stage_close();
 }
 
-RANDOM_TEST("3.2", 1, the_half_sent_transfer_of_the_worked_trace_is_aborted_in_both_ranges) {
+RANDOM_TEST("coordinator.2", 1,
+            the_half_sent_transfer_of_the_worked_trace_is_aborted_in_both_ranges) {
     open_transfer(true);
     gets_prepared(&apple);
     stage_pass_ms(3000);
@@ -56,7 +57,7 @@ RANDOM_TEST("3.2", 1, the_half_sent_transfer_of_the_worked_trace_is_aborted_in_b
     stage_close();
 }
 
-EXHAUSTIVE_TEST("3.2", 2, a_range_decides_exactly_what_its_probes_establish) {
+EXHAUSTIVE_TEST("coordinator.2", 2, a_range_decides_exactly_what_its_probes_establish) {
     static const Cairn__TxnOutcome outcomes[] = {OUTCOME(PREPARED), OUTCOME(COMMITTED),
                                                  OUTCOME(CONFLICT), OUTCOME(FORGOTTEN)};
     static const enum txn_fate fates[] = {TXN_FATE_COMMITTED, TXN_FATE_COMMITTED, TXN_FATE_ABORTED,
@@ -116,7 +117,7 @@ static void keep_asking(void *arg) {
                                     &inquiry->timestamp);
 }
 
-EXHAUSTIVE_TEST("3.3", 4,
+EXHAUSTIVE_TEST("coordinator.3", 4,
                 a_gateway_learns_the_outcome_and_its_timestamp_unless_all_probes_are_lost) {
     static const int losses[] = {0, 1, 7, 10000};
     struct inquiry inquiry = {.probes_to_lose = draw_from(losses), .timestamp = 77};
@@ -142,7 +143,7 @@ EXHAUSTIVE_TEST("3.3", 4,
     stage_close();
 }
 
-TEST("3.3", 4, a_gateway_asks_for_as_long_as_it_is_allowed_to) {
+TEST("coordinator.3", 4, a_gateway_asks_for_as_long_as_it_is_allowed_to) {
     enum { LOSSES = 1100 };
     struct inquiry inquiry = {.probes_to_lose = LOSSES, .patience_ns = LOSSES * 60 * NS_PER_S};
     open_transfer(false);

@@ -24,20 +24,24 @@ static void try_histories(struct random_txns plan) {
                  seeds * CLIENTS * TXNS_EACH);
 }
 
-RANDOM_TEST("1", 2, random_transactions_in_one_range_behave_as_if_they_ran_one_at_a_time) {
-    try_histories((struct random_txns){.step = "1"});
+RANDOM_TEST("validation", 2, random_transactions_in_one_range_behave_as_if_they_ran_one_at_a_time) {
+    try_histories((struct random_txns){.step = "validation"});
 }
 
-RANDOM_TEST("2", 0, random_transactions_over_four_ranges_behave_as_if_they_ran_one_at_a_time) {
+RANDOM_TEST("two-phase", 0,
+            random_transactions_over_four_ranges_behave_as_if_they_ran_one_at_a_time) {
     try_histories((struct random_txns){
-        .step = "2", .node = {.borders = {"kd", "kg", "kj"}, .nobody_resolves = true}});
+        .step = "two-phase", .node = {.borders = {"kd", "kg", "kj"}, .nobody_resolves = true}});
 }
 
-RANDOM_TEST("3", 0, random_transactions_survive_lost_messages_and_deposed_leaders) {
-    try_histories((struct random_txns){
-        .step = "3", .faults = true, .node = {.borders = {"kd", "kg", "kj"}, .lost_percent = 15}});
+RANDOM_TEST("coordinator", 0, random_transactions_survive_lost_messages_and_deposed_leaders) {
+    try_histories(
+        (struct random_txns){.step = "coordinator",
+                             .faults = true,
+                             .node = {.borders = {"kd", "kg", "kj"}, .lost_percent = 15}});
 }
 
-RANDOM_TEST("4", 1, random_transactions_that_scan_meet_no_phantoms) {
-    try_histories((struct random_txns){.step = "4", .scans = true, .node = {.borders = {"kg"}}});
+RANDOM_TEST("phantoms", 1, random_transactions_that_scan_meet_no_phantoms) {
+    try_histories(
+        (struct random_txns){.step = "phantoms", .scans = true, .node = {.borders = {"kg"}}});
 }

@@ -48,7 +48,7 @@ static void spoil_network(enum message_fate prepare, int probes_to_lose) {
 
 /* ---- two_phase_on_probe ---------------------------------------------------------------------- */
 
-TEST("3.1", 1, a_prepare_that_arrives_after_a_probe_is_refused) {
+TEST("coordinator.1", 1, a_prepare_that_arrives_after_a_probe_is_refused) {
     open_two_ranges(false);
     expect_answer(OUTCOME(ABANDONED), sends_probe(&to),
                   "A PROBE asks about a transaction that the range has never seen");
@@ -58,7 +58,7 @@ TEST("3.1", 1, a_prepare_that_arrives_after_a_probe_is_refused) {
     stage_close();
 }
 
-TEST("3.1", 2, a_probe_learns_of_a_yes_and_does_not_take_it_back) {
+TEST("coordinator.1", 2, a_probe_learns_of_a_yes_and_does_not_take_it_back) {
     open_two_ranges(false);
     hlc_timestamp ticket = gets_prepared(&from);
     struct verdict verdict = sends_probe(&from);
@@ -69,7 +69,7 @@ TEST("3.1", 2, a_probe_learns_of_a_yes_and_does_not_take_it_back) {
     stage_close();
 }
 
-TEST("3.1", 1, a_probe_reports_a_no_vote) {
+TEST("coordinator.1", 1, a_probe_reports_a_no_vote) {
     open_two_ranges(false);
     from.must_be_absent = true;
     sends_prepare(&from);
@@ -80,7 +80,7 @@ TEST("3.1", 1, a_probe_reports_a_no_vote) {
 
 /* ---- two_phase_take_over --------------------------------------------------------------------- */
 
-TEST("3.2", 2, what_all_have_prepared_is_committed_though_its_gateway_is_dead) {
+TEST("coordinator.2", 2, what_all_have_prepared_is_committed_though_its_gateway_is_dead) {
     open_two_ranges(true);
     gets_prepared(&from);
     gets_prepared(&to);
@@ -89,7 +89,7 @@ TEST("3.2", 2, what_all_have_prepared_is_committed_though_its_gateway_is_dead) {
     stage_close();
 }
 
-TEST("3.2", 2, what_one_range_has_not_heard_of_is_aborted) {
+TEST("coordinator.2", 2, what_one_range_has_not_heard_of_is_aborted) {
     open_two_ranges(true);
     spoil_network(MESSAGE_ARRIVES, 0);
     gets_prepared(&from);
@@ -101,7 +101,7 @@ TEST("3.2", 2, what_one_range_has_not_heard_of_is_aborted) {
     stage_close();
 }
 
-TEST("3.2", 2, a_range_that_gets_no_answer_goes_on_waiting) {
+TEST("coordinator.2", 2, a_range_that_gets_no_answer_goes_on_waiting) {
     open_two_ranges(true);
     spoil_network(MESSAGE_ARRIVES, INT32_MAX);
     gets_prepared(&from);
@@ -135,7 +135,7 @@ static int decisions_after_parent_says(Cairn__TxnOutcome outcome) {
     return network.decisions;
 }
 
-TEST("3.2", 2, a_range_that_has_asked_only_its_parent_needs_more_than_a_yes) {
+TEST("coordinator.2", 2, a_range_that_has_asked_only_its_parent_needs_more_than_a_yes) {
     open_two_ranges(false);
     spoil_network(MESSAGE_ARRIVES, 0);
     if (decisions_after_parent_says(OUTCOME(PREPARED)) > 0)
@@ -147,7 +147,7 @@ TEST("3.2", 2, a_range_that_has_asked_only_its_parent_needs_more_than_a_yes) {
     stage_close();
 }
 
-TEST("3.2", 2, a_forgotten_outcome_is_not_decided_again) {
+TEST("coordinator.2", 2, a_forgotten_outcome_is_not_decided_again) {
     open_two_ranges(false);
     spoil_network(MESSAGE_ARRIVES, 0);
     if (decisions_after_parent_says(OUTCOME(FORGOTTEN)) > 0)
@@ -165,7 +165,7 @@ static struct txn *transfers(void) {
     return transfer;
 }
 
-TEST("3.3", 4, a_gateway_that_misses_a_vote_asks_until_it_has_it) {
+TEST("coordinator.3", 4, a_gateway_that_misses_a_vote_asks_until_it_has_it) {
     open_two_ranges(false);
     spoil_network(ANSWER_IS_LOST, 3);
     expect_commit(
@@ -176,7 +176,7 @@ TEST("3.3", 4, a_gateway_that_misses_a_vote_asks_until_it_has_it) {
     stage_close();
 }
 
-TEST("3.3", 4, a_gateway_that_cannot_find_out_says_so) {
+TEST("coordinator.3", 4, a_gateway_that_cannot_find_out_says_so) {
     open_two_ranges(false);
     spoil_network(ANSWER_IS_LOST, INT32_MAX);
     expect_commit(STATUS_UNKNOWN_OUTCOME, transfers(),
@@ -195,7 +195,7 @@ static void ask_at_the_deadline(void *txn) {
                  "would have settled the outcome.");
 }
 
-TEST("3.3", 4, a_gateway_probes_at_least_once) {
+TEST("coordinator.3", 4, a_gateway_probes_at_least_once) {
     open_two_ranges(false);
     node_spawn(&stage, ask_at_the_deadline, begins());
     node_run(&stage);
@@ -215,7 +215,7 @@ static void ask_once(void *txn) {
                  "for nothing. It may pause only between two PROBEs.");
 }
 
-TEST("3.3", 0, a_gateway_does_not_pause_once_it_knows_the_outcome) {
+TEST("coordinator.3", 0, a_gateway_does_not_pause_once_it_knows_the_outcome) {
     open_two_ranges(false);
     node_spawn(&stage, ask_once, begins());
     node_run(&stage);
@@ -235,7 +235,7 @@ static enum message_fate measure_at_probe(void *arg, uint32_t command, size_t ra
     return judge(NULL, command, range);
 }
 
-TEST("3.3", 0, a_gateway_frees_each_round_of_probes) {
+TEST("coordinator.3", 0, a_gateway_frees_each_round_of_probes) {
     size_t heap_bytes[2] = {0};
     open_two_ranges(false);
     spoil_network(ANSWER_IS_LOST, WARM_UP_ROUNDS + MEASURED_ROUNDS);
@@ -265,7 +265,7 @@ static void commit_and_get_cancelled(void *txn) {
                  status_name(status));
 }
 
-TEST("3.3", 4, a_gateway_that_stops_during_a_probe_reports_an_unknown_outcome) {
+TEST("coordinator.3", 4, a_gateway_that_stops_during_a_probe_reports_an_unknown_outcome) {
     open_two_ranges(false);
     node_spawn(&stage, commit_and_get_cancelled, transfers());
     node_run(&stage);
@@ -274,7 +274,7 @@ TEST("3.3", 4, a_gateway_that_stops_during_a_probe_reports_an_unknown_outcome) {
     stage_close();
 }
 
-TEST("3.3", 4, a_gateway_whose_prepare_was_lost_aborts_the_other_part) {
+TEST("coordinator.3", 4, a_gateway_whose_prepare_was_lost_aborts_the_other_part) {
     open_two_ranges(false);
     spoil_network(MESSAGE_IS_LOST, 0);
     expect_commit(STATUS_UNAVAILABLE, transfers(),

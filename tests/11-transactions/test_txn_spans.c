@@ -34,7 +34,7 @@ static void expect_one_span_from_b_to_h(const char *story) {
     read_set_deinit(&set);
 }
 
-TEST("4.1", 2, the_pages_of_a_scan_become_one_span) {
+TEST("phantoms.1", 2, the_pages_of_a_scan_become_one_span) {
     read_set_init(&set);
     add_range("b", "d");
     add_range("d", "f");
@@ -42,7 +42,7 @@ TEST("4.1", 2, the_pages_of_a_scan_become_one_span) {
     expect_one_span_from_b_to_h("Three pages were read: [b, d), [d, f), [f, h)");
 }
 
-TEST("4.1", 2, the_pages_of_a_backward_scan_become_one_span) {
+TEST("phantoms.1", 2, the_pages_of_a_backward_scan_become_one_span) {
     read_set_init(&set);
     add_range("f", "h");
     add_range("d", "f");
@@ -50,7 +50,7 @@ TEST("4.1", 2, the_pages_of_a_backward_scan_become_one_span) {
     expect_one_span_from_b_to_h("Three pages were read: [f, h), [d, f), [b, d)");
 }
 
-TEST("4.1", 2, an_empty_end_is_the_end_of_all_keys_and_an_empty_start_their_beginning) {
+TEST("phantoms.1", 2, an_empty_end_is_the_end_of_all_keys_and_an_empty_start_their_beginning) {
     const char *story = "Two scans were made: from x to the last key, and from the first key to c";
     for (int order = 0; order < 2; order++) {
         read_set_init(&set);
@@ -62,7 +62,7 @@ TEST("4.1", 2, an_empty_end_is_the_end_of_all_keys_and_an_empty_start_their_begi
     }
 }
 
-TEST("4.1", 2, a_single_key_is_not_lost_to_the_span_that_ends_before_it) {
+TEST("phantoms.1", 2, a_single_key_is_not_lost_to_the_span_that_ends_before_it) {
     read_set_init(&set);
     read_set_add_key(&set, SLICE_LITERAL("d"));
     add_range("b", "d");
@@ -71,7 +71,7 @@ TEST("4.1", 2, a_single_key_is_not_lost_to_the_span_that_ends_before_it) {
     read_set_deinit(&set);
 }
 
-TEST("4.1", 2, the_read_set_keeps_its_own_copy_of_a_bound) {
+TEST("phantoms.1", 2, the_read_set_keeps_its_own_copy_of_a_bound) {
     char bound[] = "f", other[] = "a";
     read_set_init(&set);
     add_range("b", "d");
@@ -98,7 +98,7 @@ static struct txn *alice_takes_leave(enum txn_isolation level, unsigned flags) {
     return alice;
 }
 
-TEST("4.2", 1, a_row_that_appears_where_a_scan_found_none_is_a_conflict) {
+TEST("phantoms.2", 1, a_row_that_appears_where_a_scan_found_none_is_a_conflict) {
     stage_open((struct node_options){0});
     struct txn *alice = alice_takes_leave(TXN_SERIALIZABLE, 0);
     somebody_writes("leave/bob", "yes");
@@ -108,7 +108,7 @@ TEST("4.2", 1, a_row_that_appears_where_a_scan_found_none_is_a_conflict) {
     stage_close();
 }
 
-TEST("4.2", 1, a_row_that_appears_before_or_behind_those_that_were_found_is_a_conflict) {
+TEST("phantoms.2", 1, a_row_that_appears_before_or_behind_those_that_were_found_is_a_conflict) {
     static const char *const phantoms[] = {"leave/bob", "leave/zoe"};
     stage_open((struct node_options){0});
     somebody_writes("leave/max", "yes");
@@ -122,7 +122,7 @@ TEST("4.2", 1, a_row_that_appears_before_or_behind_those_that_were_found_is_a_co
     stage_close();
 }
 
-TEST("4.2", 1, a_row_that_appears_outside_the_span_is_no_conflict) {
+TEST("phantoms.2", 1, a_row_that_appears_outside_the_span_is_no_conflict) {
     stage_open((struct node_options){0});
     struct txn *alice = alice_takes_leave(TXN_SERIALIZABLE, 0);
     somebody_writes("leave0", "yes");
@@ -132,7 +132,7 @@ TEST("4.2", 1, a_row_that_appears_outside_the_span_is_no_conflict) {
     stage_close();
 }
 
-TEST("4.2", 3, at_a_weaker_level_a_plain_scan_promises_nothing) {
+TEST("phantoms.2", 3, at_a_weaker_level_a_plain_scan_promises_nothing) {
     stage_open((struct node_options){0});
     somebody_writes("leave/max", "yes");
     struct txn *alice = alice_takes_leave(TXN_READ_COMMITTED, 0);
@@ -143,7 +143,7 @@ TEST("4.2", 3, at_a_weaker_level_a_plain_scan_promises_nothing) {
     stage_close();
 }
 
-TEST("4.2", 3, at_a_weaker_level_the_rows_that_were_locked_must_not_change_and_no_others) {
+TEST("phantoms.2", 3, at_a_weaker_level_the_rows_that_were_locked_must_not_change_and_no_others) {
     stage_open((struct node_options){0});
     somebody_writes("leave/max", "yes");
     struct txn *alice = alice_takes_leave(TXN_READ_COMMITTED, TXN_FOR_UPDATE);
@@ -159,7 +159,7 @@ TEST("4.2", 3, at_a_weaker_level_the_rows_that_were_locked_must_not_change_and_n
     stage_close();
 }
 
-TEST("4.2", 3, at_a_weaker_level_a_row_that_was_locked_by_its_key_must_not_change) {
+TEST("phantoms.2", 3, at_a_weaker_level_a_row_that_was_locked_by_its_key_must_not_change) {
     stage_open((struct node_options){0});
     somebody_writes("bob", "on");
     struct txn *alice = begins();
@@ -178,7 +178,7 @@ TEST("4.2", 3, at_a_weaker_level_a_row_that_was_locked_by_its_key_must_not_chang
 
 /* ---- join ----------------------------------------------------------------------------------- */
 
-TEST("4.3", 2, spans_that_overlap_become_one) {
+TEST("phantoms.3", 2, spans_that_overlap_become_one) {
     read_set_init(&set);
     add_range("d", "h");
     add_range("b", "f");
@@ -186,7 +186,7 @@ TEST("4.3", 2, spans_that_overlap_become_one) {
     expect_one_span_from_b_to_h("[d, h) and [b, f) were read, and joined");
 }
 
-TEST("4.3", 2, a_span_without_an_end_has_none_after_it_is_joined) {
+TEST("phantoms.3", 2, a_span_without_an_end_has_none_after_it_is_joined) {
     read_set_init(&set);
     add_range("b", "f");
     add_range("d", "");
@@ -220,6 +220,6 @@ static void overfill(int distinct) {
     read_set_deinit(&set);
 }
 
-TEST("4.4", 2, a_full_read_set_is_halved_and_forgets_no_key) { overfill(READ_SET_MAX); }
+TEST("phantoms.4", 2, a_full_read_set_is_halved_and_forgets_no_key) { overfill(READ_SET_MAX); }
 
-TEST("4.4", 2, the_last_of_an_odd_number_of_spans_stays) { overfill(READ_SET_MAX - 1); }
+TEST("phantoms.4", 2, the_last_of_an_odd_number_of_spans_stays) { overfill(READ_SET_MAX - 1); }

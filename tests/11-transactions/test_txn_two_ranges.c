@@ -55,20 +55,20 @@ static void expect_in_any_order(struct outcome expected, struct vote a, struct v
         expect_count(expected, orders[i], ARRAY_LEN(orders[i]));
 }
 
-TEST("2.1", 2, when_all_have_prepared_it_is_committed_at_the_largest_ticket) {
+TEST("two-phase.1", 2, when_all_have_prepared_it_is_committed_at_the_largest_ticket) {
     expect_in_any_order(COMMIT(30), YES(10), YES(30), YES(20));
 }
 
-TEST("2.1", 1, one_refusal_aborts_it_whatever_the_others_say) {
+TEST("two-phase.1", 1, one_refusal_aborts_it_whatever_the_others_say) {
     expect_in_any_order(ABORT, YES(10), NO, YES(20));
     expect_in_any_order(ABORT, MISSING, NO, YES(20));
 }
 
-TEST("2.1", 1, silence_is_neither_a_yes_nor_a_no) {
+TEST("two-phase.1", 1, silence_is_neither_a_yes_nor_a_no) {
     expect_in_any_order(UNKNOWN, YES(10), MISSING, YES(20));
 }
 
-PROPERTY_TEST("2.1", 1, any_votes_give_the_outcome_that_the_invariants_state, 1000) {
+PROPERTY_TEST("two-phase.1", 1, any_votes_give_the_outcome_that_the_invariants_state, 1000) {
     struct vote votes[VOTES_MAX];
     size_t count = 1 + draw_below(VOTES_MAX), yes_count = 0, no_count = 0;
     hlc_timestamp largest = 0;
@@ -114,7 +114,7 @@ static void give_up_old_transactions(void *arg) {
     raise_floor(&stage, 0, 0);
 }
 
-TEST("2.2", 4, a_valid_prepare_gets_the_no_that_is_on_record) {
+TEST("two-phase.2", 4, a_valid_prepare_gets_the_no_that_is_on_record) {
     open_two_ranges();
     struct part part = writes_apple("50");
     somebody_writes("lime", "100");
@@ -126,7 +126,7 @@ TEST("2.2", 4, a_valid_prepare_gets_the_no_that_is_on_record) {
     stage_close();
 }
 
-TEST("2.3", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
+TEST("two-phase.3", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -137,7 +137,7 @@ TEST("2.3", 4, a_yes_vote_is_logged_and_keeps_its_latches) {
     stage_close();
 }
 
-TEST("2.3", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
+TEST("two-phase.3", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -146,7 +146,7 @@ TEST("2.3", 3, a_reader_waits_for_a_key_that_a_prepared_transaction_writes) {
     stage_close();
 }
 
-TEST("2.3", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_read) {
+TEST("two-phase.3", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_read) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .reads = "apple", .read_timestamp = this_moment()};
     gets_prepared(&part);
@@ -157,7 +157,7 @@ TEST("2.3", 3, a_writer_waits_for_a_key_that_a_prepared_transaction_has_only_rea
     stage_close();
 }
 
-TEST("2.3", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
+TEST("two-phase.3", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .reads = "apple", .read_timestamp = this_moment()};
     somebody_writes("apple", "0");
@@ -169,7 +169,7 @@ TEST("2.3", 1, a_range_votes_no_if_what_was_read_there_has_changed) {
     stage_close();
 }
 
-TEST("2.3", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
+TEST("two-phase.3", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
     open_two_ranges();
     struct part insert = writes_apple("50");
     insert.must_be_absent = true;
@@ -182,7 +182,7 @@ TEST("2.3", 4, a_vote_against_a_duplicate_key_stands_after_the_key_is_deleted) {
     stage_close();
 }
 
-TEST("2.3", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
+TEST("two-phase.3", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         stage_open((struct node_options){
             .would_block_percent = 50, .seed = seed, .nobody_resolves = true});
@@ -197,7 +197,7 @@ TEST("2.3", 0, a_read_that_the_engine_cannot_do_at_once_is_no_vote) {
     }
 }
 
-TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_yes) {
+TEST("two-phase.3", 4, a_copy_of_a_prepare_gets_the_same_yes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     hlc_timestamp ticket = gets_prepared(&part);
@@ -209,7 +209,7 @@ TEST("2.3", 4, a_copy_of_a_prepare_gets_the_same_yes) {
     stage_close();
 }
 
-TEST("2.3", 5, a_prepare_does_not_wait_for_an_older_transaction) {
+TEST("two-phase.3", 5, a_prepare_does_not_wait_for_an_older_transaction) {
     open_two_ranges();
     struct part older = writes_apple("1"), younger = writes_apple("2");
     older.rank = 1;
@@ -222,7 +222,7 @@ TEST("2.3", 5, a_prepare_does_not_wait_for_an_older_transaction) {
 
 /* ---- two_phase_on_decide --------------------------------------------------------------------- */
 
-TEST("2.4", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
+TEST("two-phase.4", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
     open_two_ranges();
     for (int committed = 0; committed <= 1; committed++) {
         struct part part = writes_apple("50");
@@ -238,7 +238,7 @@ TEST("2.4", 0, a_decision_replaces_the_yes_vote_and_releases_its_latches) {
     stage_close();
 }
 
-TEST("2.4", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
+TEST("two-phase.4", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
     open_two_ranges();
     struct part part = writes_apple("50");
     sends_decide(&part, gets_prepared(&part));
@@ -246,7 +246,7 @@ TEST("2.4", 3, a_decision_to_commit_shows_the_writes_and_frees_the_latches) {
     stage_close();
 }
 
-TEST("2.4", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
+TEST("two-phase.4", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     open_two_ranges();
     struct part part = {.id = new_id(&stage), .writes = "lime", .value = "50"};
     gets_prepared(&part);
@@ -258,7 +258,7 @@ TEST("2.4", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     stage_close();
 }
 
-TEST("2.4", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
+TEST("two-phase.4", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_now) {
     open_two_ranges();
     struct part older = writes_apple("1"), younger = writes_apple("2");
     older.rank = 1;
@@ -272,7 +272,7 @@ TEST("2.4", 4, a_copy_of_a_prepare_gets_the_same_no_though_the_way_is_free_by_no
     stage_close();
 }
 
-TEST("2.4", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
+TEST("two-phase.4", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
     open_two_ranges();
     struct part part = writes_apple("50");
     gets_prepared(&part);
@@ -287,7 +287,7 @@ TEST("2.4", 4, a_copy_of_a_prepare_that_arrives_after_the_decision_learns_it) {
     stage_close();
 }
 
-TEST("2.4", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transfer) {
+TEST("two-phase.4", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transfer) {
     open_two_ranges();
     struct part from = writes_apple("50");
     struct part to = {.range = 1, .id = from.id, .writes = "pear", .value = "150"};
@@ -306,7 +306,7 @@ TEST("2.4", 2, a_snapshot_between_the_two_tickets_shows_neither_half_of_a_transf
     stage_close();
 }
 
-TEST("2.4", 2, a_snapshot_from_after_the_largest_ticket_shows_the_writes) {
+TEST("two-phase.4", 2, a_snapshot_from_after_the_largest_ticket_shows_the_writes) {
     open_two_ranges();
     struct part part = writes_apple("50");
     hlc_timestamp ticket = gets_prepared(&part);
@@ -330,7 +330,7 @@ static enum message_fate lose_decisions(void *arg, uint32_t command, size_t rang
     return command == TXN_DECIDE ? MESSAGE_IS_LOST : MESSAGE_ARRIVES;
 }
 
-TEST("2", 1, the_client_is_answered_after_the_first_phase) {
+TEST("two-phase", 1, the_client_is_answered_after_the_first_phase) {
     open_two_ranges();
     range_kv_judge(stage.kv, lose_decisions, NULL);
     struct txn *transfer = begins();
@@ -341,7 +341,7 @@ TEST("2", 1, the_client_is_answered_after_the_first_phase) {
     stage_close();
 }
 
-TEST("2", 1, a_conflict_in_one_range_leaves_the_other_one_untouched) {
+TEST("two-phase", 1, a_conflict_in_one_range_leaves_the_other_one_untouched) {
     open_two_ranges();
     struct txn *transfer = begins();
     reads(transfer, "pear", 0);

@@ -90,7 +90,7 @@ static void expect_key(enum sql_type type, const char *text, const char *bytes, 
 
 /* ---- integers -------------------------------------------------------------------------------- */
 
-TEST("1.1", 1, an_integer_begins_with_its_most_significant_byte) {
+TEST("keys.1", 1, an_integer_begins_with_its_most_significant_byte) {
     struct sample low = sample_of(row_key_put, SQL_INT8, "255");
     struct sample high = sample_of(row_key_put, SQL_INT8, "256");
     if (slice_compare(low.key, high.key) >= 0)
@@ -99,7 +99,7 @@ TEST("1.1", 1, an_integer_begins_with_its_most_significant_byte) {
                  low.shown, high.shown);
 }
 
-TEST("1.1", 1, integers_sort_by_value_on_both_sides_of_zero) {
+TEST("keys.1", 1, integers_sort_by_value_on_both_sides_of_zero) {
     expect_order(row_key_put, SQL_INT8,
                  VALUES("0", "9", "10", "255", "256", "9223372036854775807"));
     expect_key(SQL_INT8, "0", "01 80 00 00 00 00 00 00 00",
@@ -111,14 +111,14 @@ TEST("1.1", 1, integers_sort_by_value_on_both_sides_of_zero) {
 
 /* ---- strings --------------------------------------------------------------------------------- */
 
-TEST("1.2", 3, a_text_has_an_end_that_no_longer_text_has) {
+TEST("keys.2", 3, a_text_has_an_end_that_no_longer_text_has) {
     expect_an_end(SQL_TEXT, "flint", "flint-grey");
     expect_key(SQL_TEXT, "ab", "01 61 62 00 01",
                "a string ends with the terminator 00 01, which the returned length includes");
     expect_key(SQL_TEXT, "", "01 00 01", "an empty string has a terminator too");
 }
 
-TEST("1.2", 3, a_zero_byte_is_not_mistaken_for_the_terminator) {
+TEST("keys.2", 3, a_zero_byte_is_not_mistaken_for_the_terminator) {
     expect_key(SQL_BYTEA, "\\x610062", "01 61 00 ff 62 00 01",
                "a zero byte is written as 00 ff, and the string continues after it");
     expect_key(SQL_BYTEA, "\\x0000", "01 00 ff 00 ff 00 01",
@@ -128,14 +128,14 @@ TEST("1.2", 3, a_zero_byte_is_not_mistaken_for_the_terminator) {
     expect_an_end(SQL_BYTEA, "\\x61", "\\x610001");
 }
 
-TEST("1.2", 1, a_text_sorts_by_its_letters_and_not_by_its_length) {
+TEST("keys.2", 1, a_text_sorts_by_its_letters_and_not_by_its_length) {
     expect_order(row_key_put, SQL_TEXT, VALUES("", "a", "aa", "b", "z", "\xC3\xA9"));
     expect_order(row_key_put, SQL_BYTEA, VALUES("\\x61", "\\x6100", "\\x610000", "\\x6101"));
 }
 
 /* ---- the other types, some of which are built from these two --------------------------------- */
 
-TEST("1.2", 1, floats_booleans_and_intervals_sort_by_value) {
+TEST("keys.2", 1, floats_booleans_and_intervals_sort_by_value) {
     expect_order(row_key_put, SQL_FLOAT8,
                  VALUES("-Infinity", "-2", "-1", "0", "0.5", "1e300", "NaN"));
     expect_order(row_key_put, SQL_BOOL, VALUES("false", "true"));
@@ -143,12 +143,12 @@ TEST("1.2", 1, floats_booleans_and_intervals_sort_by_value) {
                  VALUES("-1 hour", "1 hour", "23 hours", "1 day", "1 month", "31 days"));
 }
 
-TEST("1.2", 1, null_comes_after_every_value) {
+TEST("keys.2", 1, null_comes_after_every_value) {
     expect_order(row_key_put, SQL_INT8, VALUES("9223372036854775807", "NULL"));
     expect_order(row_key_put, SQL_BYTEA, VALUES("\\xffff", "NULL"));
 }
 
-TEST("1.2", 2, equal_values_that_are_written_differently_have_one_key) {
+TEST("keys.2", 2, equal_values_that_are_written_differently_have_one_key) {
     expect_same_key(SQL_FLOAT8, "0", "-0");
     expect_same_key(SQL_INTERVAL, "1 day", "24 hours");
     expect_same_key(SQL_BPCHAR, "a", "a  ");
@@ -156,7 +156,7 @@ TEST("1.2", 2, equal_values_that_are_written_differently_have_one_key) {
     expect_same_key(SQL_NUMERIC, "0", "0.00");
 }
 
-TEST("1.2", 0, a_scan_reads_a_value_back_from_its_key) {
+TEST("keys.2", 0, a_scan_reads_a_value_back_from_its_key) {
     expect_read_back(row_key_put, SQL_INT4, "-7");
     expect_read_back(row_key_put, SQL_INT4, "NULL");
     expect_read_back(row_key_put, SQL_TEXT, "slate");
@@ -178,7 +178,7 @@ static void expect_null_in_its_place(void) {
                  null.shown, one.shown);
 }
 
-TEST("1.3", 1, a_descending_column_has_the_larger_value_first) {
+TEST("keys.3", 1, a_descending_column_has_the_larger_value_first) {
     order.descending = true;
     if (sample_of(put_in_order, SQL_INT4, "1").key.data[0] != 0xfe)
         fail_msg("a descending value begins with fe: its marker is inverted too:\n%s",
@@ -188,7 +188,7 @@ TEST("1.3", 1, a_descending_column_has_the_larger_value_first) {
     expect_read_back(put_in_order, SQL_TEXT, "slate");
 }
 
-TEST("1.3", 1, in_an_ascending_column_null_is_first_or_last_as_asked) {
+TEST("keys.3", 1, in_an_ascending_column_null_is_first_or_last_as_asked) {
     expect_null_in_its_place();
     expect_order(put_in_order, SQL_INT4, VALUES("-1", "1", "NULL"));
     order.nulls_first = true;
@@ -196,7 +196,7 @@ TEST("1.3", 1, in_an_ascending_column_null_is_first_or_last_as_asked) {
     expect_order(put_in_order, SQL_INT4, VALUES("NULL", "-1", "1"));
 }
 
-TEST("1.3", 1, in_a_descending_column_null_is_first_or_last_as_asked) {
+TEST("keys.3", 1, in_a_descending_column_null_is_first_or_last_as_asked) {
     order.descending = true;
     expect_null_in_its_place();
     expect_order(put_in_order, SQL_INT4, VALUES("1", "-1", "NULL"));
@@ -206,7 +206,7 @@ TEST("1.3", 1, in_a_descending_column_null_is_first_or_last_as_asked) {
     expect_order(put_in_order, SQL_INT4, VALUES("NULL", "1", "-1"));
 }
 
-TEST("1.3", 0, a_column_leaves_those_before_it_alone) {
+TEST("keys.3", 0, a_column_leaves_those_before_it_alone) {
     const char *const texts[] = {"7", "NULL"};
     order.descending = true;
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -222,7 +222,7 @@ TEST("1.3", 0, a_column_leaves_those_before_it_alone) {
     }
 }
 
-TEST("1.3", 0, a_column_may_be_longer_than_the_buffer_was) {
+TEST("keys.3", 0, a_column_may_be_longer_than_the_buffer_was) {
     enum { LONG = 5000 };
     static uint8_t letters[LONG];
     struct sql_datum value = {.type = SQL_TEXT, .text = slice_of(memset(letters, 'a', LONG), LONG)};
@@ -234,7 +234,7 @@ TEST("1.3", 0, a_column_may_be_longer_than_the_buffer_was) {
     buf_deinit(&key);
 }
 
-TEST("1.3", 0, the_row_in_the_example_of_the_lesson_has_its_key) {
+TEST("keys.3", 0, the_row_in_the_example_of_the_lesson_has_its_key) {
     assert_string_equal("  01 61 62 00 01   (ab)", sample_of(put_in_order, SQL_TEXT, "ab").shown);
     assert_string_equal("  01 7f ff ff ff ff ff ff fe   (-2)",
                         sample_of(put_in_order, SQL_INT4, "-2").shown);
@@ -244,7 +244,7 @@ TEST("1.3", 0, the_row_in_the_example_of_the_lesson_has_its_key) {
                         sample_of(put_in_order, SQL_INT4, "-2").shown);
 }
 
-TEST("1.3", 1, a_decimal_keeps_its_provided_encoding) {
+TEST("keys.3", 1, a_decimal_keeps_its_provided_encoding) {
     assert_string_equal("  01 04 80 01 00 02 09 2a 17 71 00 00   (12345.6)",
                         sample_of(put_in_order, SQL_NUMERIC, "12345.6").shown);
     expect_order(put_in_order, SQL_NUMERIC,

@@ -141,29 +141,29 @@ static void check_like_codec(const struct sql_datum *value) {
     buf_deinit(&out);
 }
 
-PROPERTY_TEST("1.1", 0, any_integer_has_the_bytes_that_the_decoder_expects, 500) {
+PROPERTY_TEST("keys.1", 0, any_integer_has_the_bytes_that_the_decoder_expects, 500) {
     struct sql_datum value = {.type = SQL_INT8, .integer = draw_i64(INT64_MIN, INT64_MAX)};
     note("encode_integer(key, %jd)", (intmax_t)value.integer);
     check_like_codec(&value);
 }
 
-PROPERTY_TEST("1.2", 0, any_string_has_the_bytes_that_the_decoder_expects, 500) {
+PROPERTY_TEST("keys.2", 0, any_string_has_the_bytes_that_the_decoder_expects, 500) {
     struct sql_datum value = {.type = SQL_BYTEA, .text = draw_slice(300, NULL)};
     note("encode_string(key, %s)", quoted(value.text));
     check_like_codec(&value);
 }
 
 /* A jsonb may contain decimals, and is tested with them. */
-PROPERTY_TEST("1.2", 1, the_keys_of_any_two_values_compare_as_the_values_do, 2000) {
+PROPERTY_TEST("keys.2", 1, the_keys_of_any_two_values_compare_as_the_values_do, 2000) {
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], NULL);
 }
 
-PROPERTY_TEST("1.3", 1, the_keys_of_any_two_values_follow_the_order_of_their_column, 2000) {
+PROPERTY_TEST("keys.3", 1, the_keys_of_any_two_values_follow_the_order_of_their_column, 2000) {
     struct row_order order = draw_order();
     check_pair(types[draw_below(ARRAY_LEN(types) - 1)], &order);
 }
 
-PROPERTY_TEST("1.3", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
+PROPERTY_TEST("keys.3", 1, the_keys_of_any_two_decimals_or_documents_follow_their_order, 2000) {
     struct row_order order = draw_order();
     check_pair(draw_chance(10) ? SQL_JSONB : SQL_NUMERIC, &order);
 }

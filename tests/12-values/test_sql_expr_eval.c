@@ -121,21 +121,21 @@ static void expect_division_by_zero(void) {
 
 /* ---- filters -------------------------------------------------------------------------------- */
 
-TEST("2.1", 4, a_filter_keeps_true_and_drops_false_and_null) {
+TEST("expressions.1", 4, a_filter_keeps_true_and_drops_false_and_null) {
     prepare(SQL_BOOL, "a");
     load("true false null true", NULL, NULL);
     expect_kept("0 3");
     assert_int_equal(4, batch.row_count);
 }
 
-TEST("2.1", 1, a_filter_narrows_the_selection_that_it_is_given) {
+TEST("expressions.1", 1, a_filter_narrows_the_selection_that_it_is_given) {
     prepare(SQL_BOOL, "a");
     load("true false true true true true", NULL, NULL);
     select_odd_rows();
     expect_kept("3 5");
 }
 
-TEST("2.1", 4, a_constant_condition_keeps_all_rows_or_none) {
+TEST("expressions.1", 4, a_constant_condition_keeps_all_rows_or_none) {
     prepare(SQL_BOOL, "true");
     load("false false false", NULL, NULL);
     expect_kept("0 1 2");
@@ -146,7 +146,7 @@ TEST("2.1", 4, a_constant_condition_keeps_all_rows_or_none) {
 
 /* ---- strict functions ----------------------------------------------------------------------- */
 
-TEST("2.2", 2, a_null_in_any_argument_makes_the_result_null) {
+TEST("expressions.2", 2, a_null_in_any_argument_makes_the_result_null) {
     prepare(SQL_INT4, "a b +");
     load("1 null 3 null", "10 20 null null", NULL);
     expect_values("11 null null null");
@@ -158,26 +158,26 @@ TEST("2.2", 2, a_null_in_any_argument_makes_the_result_null) {
     expect_values("11 22");
 }
 
-TEST("2.2", 2, a_strict_function_is_not_called_for_a_null) {
+TEST("expressions.2", 2, a_strict_function_is_not_called_for_a_null) {
     prepare(SQL_INT4, "a b /");
     load("6 6 6", "2 null 3", NULL);
     expect_values("3 null 2");
 }
 
-TEST("2.2", 2, nothing_equals_a_constant_null) {
+TEST("expressions.2", 2, nothing_equals_a_constant_null) {
     prepare(SQL_INT4, "a null =");
     load("0 1 null", NULL, NULL);
     expect_values("null null null");
 }
 
-TEST("2.2", 1, a_function_is_not_called_for_a_row_outside_the_selection) {
+TEST("expressions.2", 1, a_function_is_not_called_for_a_row_outside_the_selection) {
     prepare(SQL_INT4, "a b /");
     load("6 6 6 6 6 6", "0 2 0 null 0 3", NULL);
     select_odd_rows();
     expect_values("- 3 - null - 2");
 }
 
-TEST("2.2", 5, a_function_forgets_the_nulls_of_the_previous_batch) {
+TEST("expressions.2", 5, a_function_forgets_the_nulls_of_the_previous_batch) {
     prepare(SQL_INT4, "a 1 +");
     load("null 1 null", NULL, NULL);
     expect_values("null 2 null");
@@ -185,7 +185,7 @@ TEST("2.2", 5, a_function_forgets_the_nulls_of_the_previous_batch) {
     expect_values("2 null 3");
 }
 
-TEST("2.2", 0, a_filter_reports_the_error_of_its_condition) {
+TEST("expressions.2", 0, a_filter_reports_the_error_of_its_condition) {
     prepare(SQL_INT4, "6 a / 1 >");
     load("2 0", NULL, NULL);
     expect_division_by_zero();
@@ -198,25 +198,25 @@ static void load_all_pairs(void) {
          "true false null true false null true false null", NULL);
 }
 
-TEST("2.3", 3, and_is_false_if_any_argument_is_false_and_else_null_if_any_is_null) {
+TEST("expressions.3", 3, and_is_false_if_any_argument_is_false_and_else_null_if_any_is_null) {
     prepare(SQL_BOOL, "a b and");
     load_all_pairs();
     expect_values("true false null false false false null false null");
 }
 
-TEST("2.3", 3, or_is_true_if_any_argument_is_true_and_else_null_if_any_is_null) {
+TEST("expressions.3", 3, or_is_true_if_any_argument_is_true_and_else_null_if_any_is_null) {
     prepare(SQL_BOOL, "a b or");
     load_all_pairs();
     expect_values("true true true true false null true null null");
 }
 
-TEST("2.3", 3, a_null_is_remembered_across_three_arguments) {
+TEST("expressions.3", 3, a_null_is_remembered_across_three_arguments) {
     prepare(SQL_BOOL, "a b and c and");
     load("null null true true", "true true null true", "true false true true");
     expect_values("null false null true");
 }
 
-TEST("2.3", 3, an_argument_may_be_a_constant) {
+TEST("expressions.3", 3, an_argument_may_be_a_constant) {
     prepare(SQL_BOOL, "true a and");
     load("false true null true", NULL, NULL);
     expect_values("false true null true");
@@ -225,7 +225,7 @@ TEST("2.3", 3, an_argument_may_be_a_constant) {
     expect_values("null true null null");
 }
 
-TEST("2.3", 1, a_decided_row_does_not_reach_the_next_argument) {
+TEST("expressions.3", 1, a_decided_row_does_not_reach_the_next_argument) {
     prepare(SQL_INT4, "b 0 <> a b / 2 > and");
     load("12 8 5", "3 0 5", NULL);
     expect_values("true false false");
@@ -234,20 +234,20 @@ TEST("2.3", 1, a_decided_row_does_not_reach_the_next_argument) {
     expect_values("true true false");
 }
 
-TEST("2.3", 1, and_evaluates_only_the_selected_rows) {
+TEST("expressions.3", 1, and_evaluates_only_the_selected_rows) {
     prepare(SQL_INT4, "a b / 2 > a 10 > and");
     load("1 12 1 9 1 null", "0 3 0 3 0 3", NULL);
     select_odd_rows();
     expect_values("- true - false - null");
 }
 
-TEST("2.3", 0, and_reports_the_error_of_an_undecided_row) {
+TEST("expressions.3", 0, and_reports_the_error_of_an_undecided_row) {
     prepare(SQL_INT4, "a 0 > 6 b / 1 > and");
     load("1 1", "2 0", NULL);
     expect_division_by_zero();
 }
 
-TEST("2.3", 5, and_forgets_the_results_of_the_previous_batch) {
+TEST("expressions.3", 5, and_forgets_the_results_of_the_previous_batch) {
     prepare(SQL_BOOL, "a b and");
     load("null false true", "true true true", NULL);
     expect_values("null false true");
@@ -261,7 +261,7 @@ static const char *const truths[] = {"false", "null", "true"};
 static unsigned lesser(unsigned a, unsigned b) { return a < b ? a : b; }
 static unsigned greater(unsigned a, unsigned b) { return a > b ? a : b; }
 
-RANDOM_TEST("2.3", 3, full_random_batches_agree_with_evaluation_row_by_row) {
+RANDOM_TEST("expressions.3", 3, full_random_batches_agree_with_evaluation_row_by_row) {
     static unsigned cells[SQL_BATCH_ROWS][COLUMNS];
     struct prng prng;
     prng_seed(&prng, graded_seed(1));

@@ -187,14 +187,16 @@ static void check_expression(enum reach reach) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("2.1", 4, a_filter_keeps_the_true_rows_of_any_batches, 200) {
+PROPERTY_TEST("expressions.1", 4, a_filter_keeps_the_true_rows_of_any_batches, 200) {
     check_expression(FILTER);
 }
 
-PROPERTY_TEST("2.2", 2, strict_functions_agree_with_evaluation_row_by_row_on_any_batches, 800) {
+PROPERTY_TEST("expressions.2", 2, strict_functions_agree_with_evaluation_row_by_row_on_any_batches,
+              800) {
     check_expression(STRICT_CALLS);
 }
 
-PROPERTY_TEST("2.3", 3, any_condition_agrees_with_evaluation_row_by_row_on_any_batches, 1200) {
+PROPERTY_TEST("expressions.3", 3, any_condition_agrees_with_evaluation_row_by_row_on_any_batches,
+              1200) {
     check_expression(AND_OR);
 }

@@ -1,4 +1,4 @@
-/* test_plain_expr.c - lesson 6: binding and evaluating an expression. */
+/* test_plain_expr.c - lesson 13.2: binding and evaluating an expression. */
 #include "plain_expr.h"
 
 #include <string.h>
@@ -58,34 +58,36 @@ static void assert_no_column(const char *text, const char *why) {
     assert_refused(1, plain_bind_column(&scope, parse(text), &expr, &error), text, why);
 }
 
-TEST("6.1", 1, a_name_becomes_a_position_and_a_type) {
+TEST("binding.1", 1, a_name_becomes_a_position_and_a_type) {
     assert_column(NAME, "name");
     assert_column(AGE, "age");
     assert_column(NOTE_BODY, "body");
 }
 
-TEST("6.1", 1, an_unknown_name_is_an_error) {
+TEST("binding.1", 1, an_unknown_name_is_an_error) {
     assert_no_column("city", "does not exist");
     assert_no_column("nam", "does not exist");
     assert_no_column("names", "does not exist");
 }
 
-TEST("6.1", 1, a_name_that_two_tables_have_is_ambiguous) { assert_no_column("id", "is ambiguous"); }
+TEST("binding.1", 1, a_name_that_two_tables_have_is_ambiguous) {
+    assert_no_column("id", "is ambiguous");
+}
 
-TEST("6.1", 1, a_qualifier_selects_the_table) {
+TEST("binding.1", 1, a_qualifier_selects_the_table) {
     assert_column(ID, "people.id");
     assert_column(NOTE_ID, "notes.id");
     assert_no_column("notes.age", "does not exist");
     assert_no_column("pets.name", "does not exist");
 }
 
-TEST("6.1", 1, a_qualifier_is_compared_whole_and_not_by_its_prefix) {
+TEST("binding.1", 1, a_qualifier_is_compared_whole_and_not_by_its_prefix) {
     note("the tables are people and notes; a qualifier must equal a table's whole name");
     assert_no_column("note.body", "does not exist");
     assert_no_column("notes2.body", "does not exist");
 }
 
-TEST("6.1", 1, a_qualified_name_can_be_ambiguous_too) {
+TEST("binding.1", 1, a_qualified_name_can_be_ambiguous_too) {
     struct plain_column twice[] = {columns[ID], columns[ID]};
     struct plain_scope self_join = {twice, 2};
     struct plain_expr expr;
@@ -114,7 +116,7 @@ static void assert_unbound(const char *text, enum sql_type wanted, const char *w
                    why);
 }
 
-TEST("6.2", 2, a_literal_becomes_a_constant) {
+TEST("binding.2", 2, a_literal_becomes_a_constant) {
     struct plain_expr expr = bound("-7", SQL_UNKNOWN);
     assert_int_equal(OP_CONSTANT, expr.op);
     assert_int_equal(-7, expr.constant.integer);
@@ -125,19 +127,19 @@ TEST("6.2", 2, a_literal_becomes_a_constant) {
     assert_type(SQL_UNKNOWN, "NULL");
 }
 
-TEST("6.2", 2, an_expression_must_have_the_wanted_type) {
+TEST("binding.2", 2, an_expression_must_have_the_wanted_type) {
     assert_int_equal(AGE, bound("age", SQL_INT8).position);
     assert_unbound("age", SQL_BOOL, "expected boolean, but found bigint");
     assert_unbound("'1'", SQL_INT8, "expected bigint, but found text");
     assert_unbound("city", SQL_UNKNOWN, "does not exist");
 }
 
-TEST("6.2", 2, the_literal_null_fits_every_type) {
+TEST("binding.2", 2, the_literal_null_fits_every_type) {
     assert_true(bound("NULL", SQL_BOOL).constant.is_null);
     assert_true(bound("NULL", SQL_TEXT).constant.is_null);
 }
 
-TEST("6.3", 2, the_example_of_the_lesson_is_bound) {
+TEST("binding.3", 2, the_example_of_the_lesson_is_bound) {
     struct plain_expr expr = bound("age > 40 OR name = 'Grace'", SQL_BOOL);
     assert_int_equal(OP_OR, expr.op);
     assert_int_equal(SQL_BOOL, expr.type);
@@ -149,7 +151,7 @@ TEST("6.3", 2, the_example_of_the_lesson_is_bound) {
     assert_int_equal(NAME, expr.args[1].args[0].position);
 }
 
-TEST("6.3", 2, an_operator_refuses_operands_of_the_wrong_type) {
+TEST("binding.3", 2, an_operator_refuses_operands_of_the_wrong_type) {
     assert_unbound("name + 1", SQL_UNKNOWN, "expected bigint, but found text");
     assert_unbound("1 + name", SQL_UNKNOWN, "expected bigint, but found text");
     assert_unbound("name + name", SQL_UNKNOWN, "expected bigint, but found text");
@@ -158,7 +160,7 @@ TEST("6.3", 2, an_operator_refuses_operands_of_the_wrong_type) {
     assert_unbound("age + 1", SQL_BOOL, "expected boolean, but found bigint");
 }
 
-TEST("6.3", 2, a_comparison_takes_two_operands_of_one_type) {
+TEST("binding.3", 2, a_comparison_takes_two_operands_of_one_type) {
     assert_type(SQL_BOOL, "name < 'B'");
     assert_type(SQL_BOOL, "retired = (age > 65)");
     assert_type(SQL_BOOL, "NULL = name");
@@ -166,7 +168,7 @@ TEST("6.3", 2, a_comparison_takes_two_operands_of_one_type) {
     assert_unbound("age = name", SQL_UNKNOWN, "expected");
 }
 
-TEST("6.3", 2, an_operator_has_the_type_of_its_signature_even_beside_null) {
+TEST("binding.3", 2, an_operator_has_the_type_of_its_signature_even_beside_null) {
     note("the type of an operator's node is its signature's result, and not an operand's type");
     assert_type(SQL_INT8, "NULL + 1");
     assert_type(SQL_INT8, "1 * NULL");
@@ -174,7 +176,7 @@ TEST("6.3", 2, an_operator_has_the_type_of_its_signature_even_beside_null) {
     assert_unbound("NOT (NULL + 1)", SQL_UNKNOWN, "expected boolean, but found bigint");
 }
 
-EXHAUSTIVE_TEST("6.3", 2, any_operands_are_checked_against_the_signature) {
+EXHAUSTIVE_TEST("binding.3", 2, any_operands_are_checked_against_the_signature) {
     static const struct plain_column operands[] = {{.name = "age", .type = SQL_INT8},
                                                    {.name = "name", .type = SQL_TEXT},
                                                    {.name = "retired", .type = SQL_BOOL},
@@ -196,7 +198,7 @@ EXHAUSTIVE_TEST("6.3", 2, any_operands_are_checked_against_the_signature) {
     arena_reset(&arena);
 }
 
-TEST("6.3", 2, an_error_is_found_at_any_depth) {
+TEST("binding.3", 2, an_error_is_found_at_any_depth) {
     assert_unbound("false AND (1 + (2 * city) > 0)", SQL_UNKNOWN, "does not exist");
     assert_unbound("1 + length(name)", SQL_UNKNOWN, "plain expressions have only");
     assert_unbound("city IS NULL", SQL_UNKNOWN, "does not exist");
@@ -242,28 +244,28 @@ static void assert_calculation(int64_t a, enum plain_op op, int64_t b) {
     assert_model(5, expected.number, value.integer);
 }
 
-TEST("6.4", 5, integers_are_added_subtracted_multiplied_and_divided) {
+TEST("binding.4", 5, integers_are_added_subtracted_multiplied_and_divided) {
     assert_calculation(7, OP_ADD, 2);
     assert_calculation(7, OP_SUBTRACT, 9);
     assert_calculation(7, OP_MULTIPLY, 0);
     assert_calculation(-7, OP_DIVIDE, 2);
 }
 
-TEST("6.4", 5, division_by_zero_is_an_error) { assert_calculation(0, OP_DIVIDE, 0); }
+TEST("binding.4", 5, division_by_zero_is_an_error) { assert_calculation(0, OP_DIVIDE, 0); }
 
-TEST("6.4", 5, overflow_is_an_error) {
+TEST("binding.4", 5, overflow_is_an_error) {
     assert_calculation(INT64_MAX, OP_ADD, 1);
     assert_calculation(0, OP_SUBTRACT, INT64_MIN);
     assert_calculation(INT64_MAX, OP_MULTIPLY, 2);
 }
 
-TEST("6.4", 5, a_quotient_can_overflow_too) { assert_calculation(INT64_MIN, OP_DIVIDE, -1); }
+TEST("binding.4", 5, a_quotient_can_overflow_too) { assert_calculation(INT64_MIN, OP_DIVIDE, -1); }
 
 static const enum plain_op arithmetic[] = {OP_ADD, OP_SUBTRACT, OP_MULTIPLY, OP_DIVIDE};
 static const enum plain_op comparisons[] = {OP_EQUAL,      OP_NOT_EQUAL, OP_LESS,
                                             OP_LESS_EQUAL, OP_GREATER,   OP_GREATER_EQUAL};
 
-EXHAUSTIVE_TEST("6.4", 5, arithmetic_agrees_with_128_bit_integers) {
+EXHAUSTIVE_TEST("binding.4", 5, arithmetic_agrees_with_128_bit_integers) {
     static const int64_t values[] = {0,
                                      1,
                                      -1,
@@ -289,7 +291,7 @@ static struct sql_datum text_datum(const char *text) {
     return sql_datum_text(SQL_TEXT, slice_of_string(text));
 }
 
-EXHAUSTIVE_TEST("6.5", 0, each_comparison_follows_the_order_of_its_type) {
+EXHAUSTIVE_TEST("binding.5", 0, each_comparison_follows_the_order_of_its_type) {
     static const char *const shown[][4] = {{"the smallest bigint", "0", "4294967296"},
                                            {"''", "'Ada'", "'Adam'", "'Grace'"},
                                            {"false", "true"}};
@@ -343,7 +345,7 @@ static void assert_division_by_zero(int invariant, const char *text) {
     assert_refused(invariant, evaluate_for_grace(text, &value), text, "division by zero");
 }
 
-TEST("6.6", 0, an_expression_is_computed_from_the_row) {
+TEST("binding.6", 0, an_expression_is_computed_from_the_row) {
     assert_value(0, "7", "7");
     assert_value(0, "moth", "body");
     assert_value(0, "4", "10 - people.id * 3");
@@ -351,32 +353,32 @@ TEST("6.6", 0, an_expression_is_computed_from_the_row) {
     assert_value(0, "false", "NOT people.id = 2");
 }
 
-TEST("6.6", 3, a_null_operand_makes_the_result_null) {
+TEST("binding.6", 3, a_null_operand_makes_the_result_null) {
     static const char *const texts[] = {"age + 1",  "0 * age",      "1 / age",     "age / 0",
                                         "age > 40", "name <> NULL", "NOT retired", "NOT NULL"};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         assert_value(3, "NULL", texts[i]);
 }
 
-TEST("6.6", 3, null_is_not_equal_to_null) {
+TEST("binding.6", 3, null_is_not_equal_to_null) {
     assert_value(3, "NULL", "NULL = NULL");
     assert_value(3, "NULL", "age = age");
 }
 
-TEST("6.6", 3, is_null_is_always_true_or_false) {
+TEST("binding.6", 3, is_null_is_always_true_or_false) {
     assert_value(3, "true", "age IS NULL");
     assert_value(3, "false", "name IS NULL");
     assert_value(3, "false", "age + 1 IS NOT NULL");
     assert_value(3, "true", "name IS NOT NULL");
 }
 
-TEST("6.6", 5, an_error_in_an_operand_is_passed_on) {
+TEST("binding.6", 5, an_error_in_an_operand_is_passed_on) {
     assert_division_by_zero(5, "1 / notes.id + 1");
     assert_division_by_zero(5, "NULL + 1 / notes.id");
     assert_division_by_zero(5, "1 / notes.id IS NULL");
 }
 
-TEST("6.7", 4, and_and_or_follow_three_valued_logic) {
+TEST("binding.7", 4, and_and_or_follow_three_valued_logic) {
     static const char *const truth[] = {"false", "NULL", "true"}; /* AND: minimum; OR: maximum */
     for (size_t a = 0; a < 3; a++) {
         for (size_t b = 0; b < 3; b++) {
@@ -390,12 +392,12 @@ TEST("6.7", 4, and_and_or_follow_three_valued_logic) {
     assert_value(4, "true", "age > 40 OR name = 'Grace'");
 }
 
-TEST("6.7", 4, and_and_or_take_any_number_of_operands) {
+TEST("binding.7", 4, and_and_or_take_any_number_of_operands) {
     assert_value(4, "false", "true AND NULL AND true AND false");
     assert_value(4, "NULL", "false OR NULL OR false OR false");
 }
 
-TEST("6.7", 4, operands_after_the_deciding_one_are_not_evaluated) {
+TEST("binding.7", 4, operands_after_the_deciding_one_are_not_evaluated) {
     assert_value(4, "false", "notes.id <> 0 AND 1 / notes.id > 0");
     assert_value(4, "true", "notes.id = 0 OR 1 / notes.id > 0");
     assert_division_by_zero(4, "NULL AND 1 / notes.id > 0");
@@ -475,7 +477,7 @@ static struct sample draw_expr(enum sql_type type, int depth, const struct sql_d
     return out;
 }
 
-PROPERTY_TEST("6.7", 0, any_expression_agrees_with_a_model, 2000) {
+PROPERTY_TEST("binding.7", 0, any_expression_agrees_with_a_model, 2000) {
     struct sql_datum row[COLUMNS] = {0}, value;
     row[AGE] = sql_datum_int(SQL_INT8, draw_i64(-2, 2));
     row[AGE].is_null = draw_chance(30);

@@ -189,15 +189,15 @@ static void check_access(size_t indexes_max, bool partial) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("3.1", 1, any_bounds_and_filter_together_select_the_right_rows, 150) {
+PROPERTY_TEST("indexes.1", 1, any_bounds_and_filter_together_select_the_right_rows, 150) {
     check_access(0, false);
 }
 
-PROPERTY_TEST("3.3", 1, any_query_gets_its_rows_through_the_cheapest_index, 300) {
+PROPERTY_TEST("indexes.3", 1, any_query_gets_its_rows_through_the_cheapest_index, 300) {
     check_access(INDEXES_MAX, false);
 }
 
-PROPERTY_TEST("3.4", 2, any_partial_index_is_read_only_if_it_has_all_rows, 700) {
+PROPERTY_TEST("indexes.4", 2, any_partial_index_is_read_only_if_it_has_all_rows, 700) {
     check_access(INDEXES_MAX, true);
 }
 
@@ -222,7 +222,7 @@ static void expect_cost(const char *indexes, const char *name, double cost) {
 #define BY_DAY "create index by_day on stone (day);"
 #define BY_PLACE "create index by_place on stone (quarry, day);"
 
-TEST("3.4", 4, the_worked_trace_of_lesson_3_holds) {
+TEST("indexes.4", 4, the_worked_trace_of_the_indexes_lesson_holds) {
     expect_cost("", "stone_pkey", 11);
     expect_cost(BY_DAY, "by_day", 10.33);
     expect_cost(BY_DAY BY_PLACE, "by_place", 2.04);

@@ -72,26 +72,26 @@ static void expect(rule *parse, const char *text, const char *expected) {
     arena_deinit(&f.arena);
 }
 
-TEST("0.3", 3, a_target_is_a_star_or_an_expression) {
+TEST("parsing.3", 3, a_target_is_a_star_or_an_expression) {
     expect(target_rule, "*", "SELECT *");
     expect(target_rule, "id * 2", "SELECT (id * 2)");
     expect(target_rule, "-id", "SELECT (- id)");
     expect(target_rule, "id, city", "SELECT id [unread: , city]");
 }
 
-TEST("0.3", 3, an_expression_may_have_an_alias) {
+TEST("parsing.3", 3, an_expression_may_have_an_alias) {
     expect(target_rule, "city AS home", "SELECT city AS home");
     expect(target_rule, "id + 1 successor", "SELECT (id + 1) AS successor");
     expect(target_rule, "city name", "SELECT city AS name");
     expect(target_rule, "city FROM people", "SELECT city [unread: FROM people]");
 }
 
-TEST("0.3", 3, a_star_takes_no_alias) {
+TEST("parsing.3", 3, a_star_takes_no_alias) {
     expect(target_rule, "* AS x", "SELECT * [unread: AS x]");
     expect(target_rule, "people.* AS x", "SELECT people.* [unread: AS x]");
 }
 
-TEST("0.3", 0, a_target_has_the_position_of_its_first_token) {
+TEST("parsing.3", 0, a_target_has_the_position_of_its_first_token) {
     struct fixture f;
     struct ast_target sum = parser_target(start(&f, "  id + 1 AS x"));
     assert_holds(0, sum.position == 3, "a target at character 3 has position %d", sum.position);
@@ -104,19 +104,19 @@ TEST("0.3", 0, a_target_has_the_position_of_its_first_token) {
     arena_deinit(&f.arena);
 }
 
-TEST("0.3", 4, a_malformed_target_is_an_error_and_not_a_crash) {
+TEST("parsing.3", 4, a_malformed_target_is_an_error_and_not_a_crash) {
     expect(target_rule, "id +", "syntax error at end of input");
     expect(target_rule, "id AS 2", "syntax error at or near \"2\"");
 }
 
-TEST("0.4", 3, commas_separate_the_targets) {
+TEST("parsing.4", 3, commas_separate_the_targets) {
     expect(targets_rule, "id", "SELECT id");
     expect(targets_rule, "id, *, city AS home", "SELECT id, *, city AS home");
     expect(targets_rule, "id, city FROM people", "SELECT id, city [unread: FROM people]");
     expect(targets_rule, "1 2", "SELECT 1 [unread: 2]");
 }
 
-TEST("0.4", 4, a_target_must_come_first_and_after_every_comma) {
+TEST("parsing.4", 4, a_target_must_come_first_and_after_every_comma) {
     expect(targets_rule, "id, FROM people", "syntax error at or near \"FROM\"");
     expect(targets_rule, "id,, city", "syntax error at or near \",\"");
     expect(targets_rule, "id,", "syntax error at end of input");
@@ -134,29 +134,33 @@ static void expect_lists_of_any_length(rule *parse, const char *prefix) {
     arena_deinit(&arena);
 }
 
-TEST("0.4", 3, the_array_of_targets_grows) { expect_lists_of_any_length(targets_rule, "SELECT"); }
+TEST("parsing.4", 3, the_array_of_targets_grows) {
+    expect_lists_of_any_length(targets_rule, "SELECT");
+}
 
-TEST("0.5", 3, commas_separate_the_tables) {
+TEST("parsing.5", 3, commas_separate_the_tables) {
     expect(from_rule, "people", "SELECT FROM people");
     expect(from_rule, "people p, a JOIN b ON x", "SELECT FROM people AS p, (a JOIN b ON x)");
     expect(from_rule, "a, b WHERE x", "SELECT FROM a, b [unread: WHERE x]");
     expect(from_rule, "a b c", "SELECT FROM a AS b [unread: c]");
 }
 
-TEST("0.5", 4, a_table_must_come_first_and_after_every_comma) {
+TEST("parsing.5", 4, a_table_must_come_first_and_after_every_comma) {
     expect(from_rule, "people, WHERE x", "syntax error at or near \"WHERE\"");
     expect(from_rule, "people,", "syntax error at end of input");
     expect(from_rule, "", "syntax error at end of input");
 }
 
-TEST("0.5", 3, the_array_of_tables_grows) { expect_lists_of_any_length(from_rule, "SELECT FROM"); }
+TEST("parsing.5", 3, the_array_of_tables_grows) {
+    expect_lists_of_any_length(from_rule, "SELECT FROM");
+}
 
-TEST("0.6", 3, the_worked_trace_of_lesson_0_holds) {
+TEST("parsing.6", 3, the_worked_trace_of_the_parsing_lesson_holds) {
     expect(select_rule, "SELECT name FROM people WHERE id >= 2",
            "SELECT name FROM people WHERE (id >= 2)");
 }
 
-TEST("0.6", 4, a_clause_that_has_begun_must_be_complete) {
+TEST("parsing.6", 4, a_clause_that_has_begun_must_be_complete) {
     expect(select_rule, "SELECT id FROM", "syntax error at end of input");
     expect(select_rule, "SELECT id FROM people WHERE", "syntax error at end of input");
     expect(select_rule, "SELECT id FROM people GROUP id", "syntax error at or near \"id\"");
@@ -164,7 +168,7 @@ TEST("0.6", 4, a_clause_that_has_begun_must_be_complete) {
     expect(select_rule, "SELECT id FROM people HAVING", "syntax error at end of input");
 }
 
-TEST("0.6", 3, the_caller_parses_what_surrounds_the_clauses) {
+TEST("parsing.6", 3, the_caller_parses_what_surrounds_the_clauses) {
     expect(select_rule, "SELECT DISTINCT a FROM t LIMIT 1", "SELECT DISTINCT a FROM t LIMIT 1");
     expect(select_rule, "SELECT (SELECT a FROM t), b", "SELECT (SELECT a FROM t), b");
     expect(select_rule, "SELECT a;", "SELECT a [unread: ;]");
@@ -180,7 +184,7 @@ static const struct ast_statement *parse_statement(struct arena *arena, const ch
     return script.statements[0];
 }
 
-TEST("0.6", 3, into_may_follow_the_targets) {
+TEST("parsing.6", 3, into_may_follow_the_targets) {
     struct arena arena;
     arena_init(&arena, 0);
     assert_model(3, AST_CREATE_AS, parse_statement(&arena, "SELECT a INTO u FROM t")->kind);
@@ -188,7 +192,7 @@ TEST("0.6", 3, into_may_follow_the_targets) {
     arena_deinit(&arena);
 }
 
-TEST("0.6", 3, as_of_may_precede_where_and_is_recorded) {
+TEST("parsing.6", 3, as_of_may_precede_where_and_is_recorded) {
     static const char *const texts[] = {"SELECT a FROM t AS OF SYSTEM TIME '-1s' WHERE b",
                                         "SELECT * AS OF SYSTEM TIME '-1s'", "SELECT a FROM t"};
     struct arena arena;
@@ -202,7 +206,7 @@ TEST("0.6", 3, as_of_may_precede_where_and_is_recorded) {
 }
 
 /* The first clause that is repeated or out of order stays unread, with all that follows it. */
-EXHAUSTIVE_TEST("0.6", 3, every_clause_is_optional_and_their_order_is_fixed) {
+EXHAUSTIVE_TEST("parsing.6", 3, every_clause_is_optional_and_their_order_is_fixed) {
     static const char *const beginnings[] = {"SELECT a", "SELECT a, b", "SELECT"};
     static const char *const clauses[] = {"FROM t, u", "WHERE c OR d", "GROUP BY e, f",
                                           "HAVING g OR h"};

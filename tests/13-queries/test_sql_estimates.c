@@ -47,17 +47,17 @@ static void expect_about(double expected, double estimate, const char *what) {
         fail_msg("%s: the estimate is %g, but should be about %g", what, estimate, expected);
 }
 
-TEST("4.1", 2, a_complete_sample_gives_the_exact_number_of_distinct_values) {
+TEST("statistics.1", 2, a_complete_sample_gives_the_exact_number_of_distinct_values) {
     expect_about(3, analyze(5, pairs)->distinct, "distinct values among 0, 0, 1, 1, 2");
     expect_about(1, analyze(1, unique)->distinct, "distinct values of a single row");
 }
 
-TEST("4.1", 2, values_seen_once_suggest_more_values_outside_the_sample) {
+TEST("statistics.1", 2, values_seen_once_suggest_more_values_outside_the_sample) {
     expect_about(12000, analyze(12000, unique)->distinct, "distinct values of a unique column");
     expect_about(6000, analyze(12000, pairs)->distinct, "distinct values that each occur twice");
 }
 
-TEST("4.1", 2, values_seen_often_are_not_scaled_up) {
+TEST("statistics.1", 2, values_seen_often_are_not_scaled_up) {
     expect_about(10, analyze(12000, ten_values)->distinct, "distinct values of ten common ones");
 }
 
@@ -66,14 +66,14 @@ static double below(int (*value_of)(int row), int number) {
     return sql_statistics_below(analyze(1000, value_of), &value);
 }
 
-TEST("4.2", 0, the_histogram_gives_the_fraction_below_a_value) {
+TEST("statistics.2", 0, the_histogram_gives_the_fraction_below_a_value) {
     expect_about(0.3, below(unique, 300), "x < 300 among 0 to 999");
     expect_about(0, below(unique, -5), "x < -5 among 0 to 999");
     expect_about(1, below(unique, 5000), "x < 5000 among 0 to 999");
     expect_about(0.15, below(ten_values, 1), "below 1 among 0 to 9, counting half of the ties");
 }
 
-TEST("4.2", 1, nulls_are_below_no_value) {
+TEST("statistics.2", 1, nulls_are_below_no_value) {
     expect_about(0.5, below(half_null, 5000), "x < 5000 where half of the rows are NULL");
     expect_about(0, below(all_null, 5), "x < 5 where all rows are NULL");
 }
@@ -83,21 +83,21 @@ static double equal(int (*value_of)(int row), int number) {
     return sql_statistics_equal(analyze(1000, value_of), &value);
 }
 
-TEST("4.3", 0, a_common_value_has_its_share_of_the_histogram) {
+TEST("statistics.3", 0, a_common_value_has_its_share_of_the_histogram) {
     expect_about(0.9, equal(mostly_zero, 0), "x = 0 where nine rows in ten are 0");
 }
 
-TEST("4.3", 0, rare_values_share_the_rows_that_common_ones_leave) {
+TEST("statistics.3", 0, rare_values_share_the_rows_that_common_ones_leave) {
     expect_about(0.001, equal(mostly_zero, 950), "a rare value that the histogram lacks");
     expect_about(0.001, equal(mostly_zero, 955), "a rare value that the histogram has once");
 }
 
-TEST("4.3", 0, a_parameter_is_taken_to_be_an_average_value) {
+TEST("statistics.3", 0, a_parameter_is_taken_to_be_an_average_value) {
     expect_about(0.1, sql_statistics_equal(analyze(1000, ten_values), NULL),
                  "x = $1 among ten values");
 }
 
-TEST("4.3", 1, nulls_equal_no_value) {
+TEST("statistics.3", 1, nulls_equal_no_value) {
     expect_about(0.5, equal(zero_or_null, 0), "x = 0 where the other half of the rows are NULL");
     expect_about(0.001, equal(half_null, 7), "x = 7 among 500 values and 500 NULLs");
     expect_about(0, equal(all_null, 5), "x = 5 where all rows are NULL");
@@ -138,11 +138,11 @@ static void expect_last(int sales, const char *filter, const char *last, const c
     }
 }
 
-TEST("4.4", 4, the_smallest_table_does_not_start_if_another_order_is_cheaper) {
+TEST("statistics.4", 4, the_smallest_table_does_not_start_if_another_order_is_cheaper) {
     expect_last(20, "", "quarry", "starting with the 20 sales avoids reading 5,000 stones");
 }
 
-TEST("4.4", 4, the_smallest_table_starts_if_that_is_cheapest) {
+TEST("statistics.4", 4, the_smallest_table_starts_if_that_is_cheapest) {
     expect_last(5000, " and size = 3", "sale",
                 "starting with one quarry leaves a tenth of the stones");
 }

@@ -1,4 +1,5 @@
-/* test_sql_estimates_model.c - the formulas of lesson 4, for generated samples and histograms. */
+/* test_sql_estimates_model.c - the formulas of lesson 13.d, for generated samples and
+ * histograms. */
 #include <inttypes.h>
 #include <math.h>
 
@@ -13,7 +14,7 @@ static void expect_near(int invariant, const char *what, double expected, double
                  what, actual, expected);
 }
 
-PROPERTY_TEST("4.1", 2, any_sample_gives_the_estimate_of_haas_and_stokes, 300) {
+PROPERTY_TEST("statistics.1", 2, any_sample_gives_the_estimate_of_haas_and_stokes, 300) {
     struct arena arena;
     struct sql_sample sample;
     struct sql_batch batch;
@@ -70,7 +71,7 @@ static double equal(const struct sql_column_statistics *column, int number) {
     return sql_statistics_equal(column, &value);
 }
 
-TEST("4.3", 1, the_worked_trace_of_lesson_4_holds) {
+TEST("statistics.3", 1, the_worked_trace_of_the_statistics_lesson_holds) {
     static const int entries[] = {1, 4, 7, 7, 7, 7, 12, 20, 31, 45};
     struct arena arena;
     arena_init(&arena, 0);
@@ -116,10 +117,11 @@ static void check_selectivities(bool of_equalities) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("4.2", 1, any_histogram_gives_the_fraction_below_a_value, 500) {
+PROPERTY_TEST("statistics.2", 1, any_histogram_gives_the_fraction_below_a_value, 500) {
     check_selectivities(false);
 }
 
-PROPERTY_TEST("4.3", 1, any_histogram_gives_the_fraction_of_common_rare_and_unknown_values, 500) {
+PROPERTY_TEST("statistics.3", 1, any_histogram_gives_the_fraction_of_common_rare_and_unknown_values,
+              500) {
     check_selectivities(true);
 }

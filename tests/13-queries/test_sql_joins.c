@@ -51,24 +51,26 @@ static void expect_refusal(const char *text, const char *sqlstate, const char *w
                  fixture.error.sqlstate, fixture.error.position, why, sqlstate);
 }
 
-TEST("2.1", 1, a_name_means_the_column_of_the_table_that_has_it) {
+TEST("planning.1", 1, a_name_means_the_column_of_the_table_that_has_it) {
     expect_column("select grams from stone, quarry", "stone.grams");
     expect_column("select place from stone, quarry", "quarry.place");
 }
 
-TEST("2.1", 1, a_name_that_two_tables_have_is_refused) {
+TEST("planning.1", 1, a_name_that_two_tables_have_is_refused) {
     expect_refusal("select name from stone, quarry", "42702", "both tables have a column 'name'");
 }
 
-TEST("2.1", 1, a_name_that_no_table_has_is_refused) {
+TEST("planning.1", 1, a_name_that_no_table_has_is_refused) {
     expect_refusal("select gram from stone", "42703", "no table has a column 'gram'");
 }
 
-TEST("2.1", 1, a_name_that_an_inner_query_lacks_is_sought_in_the_outer_one) {
+TEST("planning.1", 1, a_name_that_an_inner_query_lacks_is_sought_in_the_outer_one) {
     expect_column("select (select grams from quarry) from stone", "stone.grams");
 }
 
-TEST("2.1", 0, a_single_table_answers_to_tableoid) { must_bind("select tableoid from stone"); }
+TEST("planning.1", 0, a_single_table_answers_to_tableoid) {
+    must_bind("select tableoid from stone");
+}
 
 /* ---- plans ----------------------------------------------------------------------------------- */
 
@@ -112,13 +114,13 @@ static void expect_plan(const char *text, const char *shape, const char *promise
         fail_msg("%s\n%s, but the plan is:%s", text, promise, explained());
 }
 
-TEST("2.2", 2, a_condition_is_tested_while_its_table_is_read) {
+TEST("planning.2", 2, a_condition_is_tested_while_its_table_is_read) {
     expect_plan("select id from stone where grams > 900", "stone?",
                 "the scan must test grams > 900");
     expect_plan("select id from stone", "stone", "there is nothing to test");
 }
 
-TEST("2.2", 2, a_filter_finds_its_column_among_those_that_the_scan_yields) {
+TEST("planning.2", 2, a_filter_finds_its_column_among_those_that_the_scan_yields) {
     make_plan("select grams from stone where grams > 900");
     const struct sql_plan *scan = plan;
     while (scan->left)
@@ -129,12 +131,12 @@ TEST("2.2", 2, a_filter_finds_its_column_among_those_that_the_scan_yields) {
                  query, scan->scan.filter->args[0]->column.index);
 }
 
-TEST("2.2", 2, a_condition_that_became_a_place_to_look_is_not_tested_again) {
+TEST("planning.2", 2, a_condition_that_became_a_place_to_look_is_not_tested_again) {
     expect_plan("select name from stone where id = 7", "stone",
                 "id = 7 says where to read and needs no filter");
 }
 
-TEST("2.2", 0, rows_that_are_kept_for_all_outer_rows_are_not_filtered_by_one_of_them) {
+TEST("planning.2", 0, rows_that_are_kept_for_all_outer_rows_are_not_filtered_by_one_of_them) {
     make_plan("select (select count(*) from found where day = grams) from stone");
     const char *kept = strstr(explained(), "Hash");
     if (!kept || strstr(kept, "$outer"))
@@ -143,83 +145,83 @@ TEST("2.2", 0, rows_that_are_kept_for_all_outer_rows_are_not_filtered_by_one_of_
                  query, explained());
 }
 
-TEST("2.3", 3, an_equality_between_two_tables_is_the_key_of_a_hash_join) {
+TEST("planning.3", 3, an_equality_between_two_tables_is_the_key_of_a_hash_join) {
     expect_plan("select 1 from stone left join found on grams = day", "(found hash stone)",
                 "grams = day must be the key of a hash join, and not be tested again");
 }
 
-TEST("2.3", 3, an_equality_is_a_key_whichever_way_round_it_is_written) {
+TEST("planning.3", 3, an_equality_is_a_key_whichever_way_round_it_is_written) {
     expect_plan("select 1 from stone left join found on day + 1 = grams", "(found hash stone)",
                 "the equality is a key although the second table stands on its left");
 }
 
-TEST("2.3", 3, no_other_comparison_is_a_key) {
+TEST("planning.3", 3, no_other_comparison_is_a_key) {
     expect_plan("select 1 from stone left join found on grams < day", "(found loop stone)?",
                 "a hash table finds equal values only, so every pair must be tested once");
 }
 
-TEST("2.3", 3, an_equality_with_a_constant_is_no_key) {
+TEST("planning.3", 3, an_equality_with_a_constant_is_no_key) {
     expect_plan("select 1 from stone left join found on grams = 7", "(found loop stone)?",
                 "grams = 7 does not connect the tables, so it is no key");
     expect_plan("select 1 from stone left join found on 7 = grams", "(found loop stone)?",
                 "7 = grams does not connect the tables, so it is no key");
 }
 
-TEST("2.3", 3, a_condition_without_an_operator_is_no_key) {
+TEST("planning.3", 3, a_condition_without_an_operator_is_no_key) {
     expect_plan("select 1 from stone left join found on grams = day or id = day",
                 "(found loop stone)?", "an OR is no equality, so it is no key");
 }
 
-TEST("2.3", 3, an_equality_with_both_tables_on_one_side_is_no_key) {
+TEST("planning.3", 3, an_equality_with_both_tables_on_one_side_is_no_key) {
     expect_plan("select 1 from stone left join found on grams + day = id", "(found loop stone)?",
                 "grams + day cannot be computed from one table, so it is no key");
 }
 
-TEST("2.4", 2, a_condition_on_one_table_is_tested_before_the_join) {
+TEST("planning.4", 2, a_condition_on_one_table_is_tested_before_the_join) {
     expect_plan("select 1 from stone, found where grams = day and name > 'm'",
                 "(found hash stone?)", "name > 'm' must be tested once, at the scan of stone");
 }
 
-TEST("2.4", 2, a_condition_on_two_tables_waits_for_the_second_and_not_for_a_third) {
+TEST("planning.4", 2, a_condition_on_two_tables_waits_for_the_second_and_not_for_a_third) {
     expect_plan(
         "select 1 from stone, found, quarry where grams = day and id <> day and place > quarry",
         "((found hash stone)? loop quarry)?",
         "each condition must be tested at the first join that has its tables");
 }
 
-TEST("2.4", 4, tables_are_joined_along_their_keys_and_not_in_the_order_of_from) {
+TEST("planning.4", 4, tables_are_joined_along_their_keys_and_not_in_the_order_of_from) {
     expect_plan("select 1 from stone, quarry, found where grams = day and place = quarry",
                 "((found hash stone) hash quarry)",
                 "nothing connects stone with quarry, so found must come between them");
 }
 
-TEST("2.4", 4, the_worked_trace_of_lesson_2_holds) {
+TEST("planning.4", 4, the_worked_trace_of_the_planning_lesson_holds) {
     expect_plan("select place from stone s, quarry q, found f "
                 "where id = stone and quarry = q.name and grams > 900",
                 "((found hash stone?) hash quarry)",
                 "stone is filtered and joined with found, and then quarry is looked up");
 }
 
-TEST("2.4", 4, a_table_with_a_key_goes_before_a_small_one_without) {
+TEST("planning.4", 4, a_table_with_a_key_goes_before_a_small_one_without) {
     expect_plan(
         "select 1 from stone, quarry, found where id = 7 and quarry.name = 'a' and grams = day",
         "((found hash stone) loop quarry)",
         "found has a key to stone and quarry has none, so found goes first");
 }
 
-TEST("2.4", 0, among_tables_without_a_key_the_smallest_goes_first) {
+TEST("planning.4", 0, among_tables_without_a_key_the_smallest_goes_first) {
     expect_plan("select 1 from stone, quarry, found where id = 7 and day > 3",
                 "((found? loop stone) loop quarry)",
                 "a third of found makes fewer pairs than all of quarry, so it goes first");
 }
 
-TEST("2.4", 0, a_larger_table_later_in_from_does_not_displace_the_smallest) {
+TEST("planning.4", 0, a_larger_table_later_in_from_does_not_displace_the_smallest) {
     expect_plan("select 1 from stone, found, quarry where id = 7 and day > 3",
                 "((found? loop stone) loop quarry)",
                 "a third of found makes fewer pairs than all of quarry, so it goes first");
 }
 
-TEST("2.4", 0, a_lateral_query_waits_for_the_table_that_it_speaks_of) {
+TEST("planning.4", 0, a_lateral_query_waits_for_the_table_that_it_speaks_of) {
     expect_plan("select 1 from stone, quarry, lateral (select day from found where quarry = place "
                 "limit 1) one where id = 7",
                 "((quarry loop stone) loop kept?)",

@@ -1,4 +1,4 @@
-/* test_sql_joins_model.c - generated names and joins, against the invariants of lesson 2. */
+/* test_sql_joins_model.c - generated names and joins, against the invariants of lesson 13.b. */
 #include "mem.h"
 #include "plan_model.h"
 #include "property.h"
@@ -17,7 +17,8 @@ static const struct item {
              {"r", " c ", SQL_INT8},
              {"(select true as b, true as d, true as b)", " b d b ", SQL_BOOL}};
 
-PROPERTY_TEST("2.1", 1, any_name_means_its_only_column_in_the_innermost_query_that_has_one, 600) {
+PROPERTY_TEST("planning.1", 1, any_name_means_its_only_column_in_the_innermost_query_that_has_one,
+              600) {
     static const char *const names[] = {"a", "ab", "b", "c", "d", "tableoid"};
     struct sql_fixture fixture;
     struct arena *arena = &fixture.arena;
@@ -158,7 +159,7 @@ static const char *select_from(struct arena *arena, unsigned tables) {
     return arena_printf(arena, "select 1 from %.*s", (int)(4 * tables - 2), "t0, t1, t2, t3");
 }
 
-PROPERTY_TEST("2.4", 2, any_condition_is_tested_once_as_early_as_possible_or_is_a_key, 500) {
+PROPERTY_TEST("planning.4", 2, any_condition_is_tested_once_as_early_as_possible_or_is_a_key, 500) {
     struct sql_fixture fixture;
     struct query query = {0};
     create_tables(&fixture);
@@ -221,7 +222,8 @@ static void draw_problem(struct join_problem *problem, bool analyzed) {
     }
 }
 
-PROPERTY_TEST("2.4", 4, of_any_inputs_one_with_a_key_and_the_fewest_rows_is_joined_next, 400) {
+PROPERTY_TEST("planning.4", 4, of_any_inputs_one_with_a_key_and_the_fewest_rows_is_joined_next,
+              400) {
     struct join_problem problem;
     draw_problem(&problem, false);
     const struct sql_plan *joins[TABLES];
@@ -256,8 +258,8 @@ static double cost_from(struct join_problem *problem, uint32_t first) {
     return joined.plan->cost;
 }
 
-/* Lesson 4 searches among the greedy orders. */
-PROPERTY_TEST("4.4", 4, for_any_tables_the_cheapest_greedy_order_is_chosen, 200) {
+/* Lesson 13.d searches among the greedy orders. */
+PROPERTY_TEST("statistics.4", 4, for_any_tables_the_cheapest_greedy_order_is_chosen, 200) {
     struct join_problem problem;
     draw_problem(&problem, true);
     struct join_inputs inputs = {.items = problem.inputs, .count = TABLES};

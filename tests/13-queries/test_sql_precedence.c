@@ -51,21 +51,21 @@ static bool is_too_deep(const char *read) { return strncmp(read, "error 54001", 
 
 /* ---- climb ----------------------------------------------------------------------------------- */
 
-TEST("1.1", 1, an_operand_without_an_operator_is_an_expression) {
+TEST("precedence.1", 1, an_operand_without_an_operator_is_an_expression) {
     expect("7", "7");
     expect("((a))", "a");
 }
 
-TEST("1.1", 1, operators_are_taken_as_long_as_one_follows) {
+TEST("precedence.1", 1, operators_are_taken_as_long_as_one_follows) {
     expect("a is true is false", "((a IS TRUE) IS FALSE)");
 }
 
-TEST("1.1", 1, an_operator_looser_than_the_minimum_is_left_to_the_caller) {
+TEST("precedence.1", 1, an_operator_looser_than_the_minimum_is_left_to_the_caller) {
     expect("a like b is null", "((a LIKE b) IS NULL)");
     expect("not a is null", "(NOT (a IS NULL))");
 }
 
-TEST("1.1", 3, parentheses_without_end_are_an_error_and_no_crash) {
+TEST("precedence.1", 3, parentheses_without_end_are_an_error_and_no_crash) {
     const char *read = reading_of_many("(", ")", 1000);
     if (!is_too_deep(read))
         fail_msg("an operand in 1,000 parentheses was read as \"%s\": the parser's depth is not "
@@ -73,12 +73,12 @@ TEST("1.1", 3, parentheses_without_end_are_an_error_and_no_crash) {
                  read);
 }
 
-TEST("1.1", 3, each_call_counts_as_one_level_of_depth) {
+TEST("precedence.1", 3, each_call_counts_as_one_level_of_depth) {
     if (is_too_deep(reading_of_many("(", ")", 100)))
         fail_msg("an operand in 100 parentheses is refused, although 128 levels are allowed");
 }
 
-TEST("1.1", 3, expressions_side_by_side_cost_no_depth) {
+TEST("precedence.1", 3, expressions_side_by_side_cost_no_depth) {
     struct buf text = BUF_INIT;
     buf_append_string(&text, "a in (0");
     for (int i = 0; i < 1000; i++)
@@ -93,7 +93,7 @@ TEST("1.1", 3, expressions_side_by_side_cost_no_depth) {
 
 /* ---- precedence_of_operator ------------------------------------------------------------------ */
 
-TEST("1.2", 0, a_sign_may_stand_before_an_operand_and_a_star_or_a_comparison_may_not) {
+TEST("precedence.2", 0, a_sign_may_stand_before_an_operand_and_a_star_or_a_comparison_may_not) {
     expect("- a", "(- a)");
     expect("@ a", "(@ a)");
     expect("* a", "error 42601, syntax error at or near *");
@@ -102,31 +102,31 @@ TEST("1.2", 0, a_sign_may_stand_before_an_operand_and_a_star_or_a_comparison_may
 
 /* ---- climb_operator -------------------------------------------------------------------------- */
 
-TEST("1.3", 1, a_tighter_operator_takes_its_operands_first) {
+TEST("precedence.3", 1, a_tighter_operator_takes_its_operands_first) {
     expect("1 + 2 * 3", "(1 + (2 * 3))");
     expect("1 * 2 + 3", "((1 * 2) + 3)");
     expect("1 - 2 / 3 ^ 4 < 5 % 6", "((1 - (2 / (3 ^ 4))) < (5 % 6))");
     expect("(1 + 2) * 3", "((1 + 2) * 3)");
 }
 
-TEST("1.3", 2, operators_of_one_level_group_to_the_left) {
+TEST("precedence.3", 2, operators_of_one_level_group_to_the_left) {
     expect("10 - 4 - 3", "((10 - 4) - 3)");
     expect("8 / 4 * 2", "((8 / 4) * 2)");
     expect("2 ^ 3 ^ 2", "((2 ^ 3) ^ 2)");
 }
 
-TEST("1.3", 2, the_worked_trace_of_lesson_1_holds) {
+TEST("precedence.3", 2, the_worked_trace_of_the_precedence_lesson_holds) {
     expect("10 - 4 * 2 - 1", "((10 - (4 * 2)) - 1)");
 }
 
-TEST("1.3", 1, a_sign_is_tighter_than_a_power_and_looser_than_a_cast) {
+TEST("precedence.3", 1, a_sign_is_tighter_than_a_power_and_looser_than_a_cast) {
     expect("-a ^ 2", "((- a) ^ 2)");
     expect("2 ^ -a", "(2 ^ (- a))");
     expect("-a::int2", "(- CAST(a AS int2))");
     expect("2 ^ a at time zone b", "(2 ^ timezone(b, a))");
 }
 
-TEST("1.3", 1, an_operator_is_known_by_its_whole_name) {
+TEST("precedence.3", 1, an_operator_is_known_by_its_whole_name) {
     expect("a -> 1 + 2", "(a -> (1 + 2))");
     expect("a << 1 < b || c", "((a << 1) < (b || c))");
     expect("a || b <> c || d", "((a || b) <> (c || d))");
@@ -134,33 +134,33 @@ TEST("1.3", 1, an_operator_is_known_by_its_whole_name) {
     expect("a operator(pg_catalog.*) b + c", "(a * (b + c))");
 }
 
-TEST("1.3", 2, two_comparisons_in_a_row_are_an_error) {
+TEST("precedence.3", 2, two_comparisons_in_a_row_are_an_error) {
     expect("1 < a < 3", "error 42601, syntax error at or near <");
     expect("a = b + 1 > c", "error 42601, syntax error at or near >");
     expect("(1 < a) = b", "((1 < a) = b)");
 }
 
-TEST("1.3", 0, a_comparison_may_be_with_any_element_of_an_array) {
+TEST("precedence.3", 0, a_comparison_may_be_with_any_element_of_an_array) {
     const char *read = reading_of(SLICE_LITERAL("a = any (b)"));
     if (strncmp(read, "error", 5) == 0)
         fail_msg("a = any (b) is refused (%s): ANY is no operand, climb_any reads it", read);
 }
 
-TEST("1.3", 0, the_lower_bound_of_between_is_restricted_behind_an_operator_too) {
+TEST("precedence.3", 0, the_lower_bound_of_between_is_restricted_behind_an_operator_too) {
     expect("a between b = c in (1) and d", "error 42601, syntax error at or near in");
     expect("a between b = any (c) and d", "error 42601, syntax error at or near any");
 }
 
 /* ---- climb_chain ----------------------------------------------------------------------------- */
 
-TEST("1.4", 1, not_is_tighter_than_and_and_and_is_tighter_than_or) {
+TEST("precedence.4", 1, not_is_tighter_than_and_and_and_is_tighter_than_or) {
     expect("a or b and c", "(a OR (b AND c))");
     expect("a and b or c", "((a AND b) OR c)");
     expect("not a = b and c or d", "(((NOT (a = b)) AND c) OR d)");
     expect("a between 1 and 2 and b", "((a BETWEEN 1 AND 2) AND b)");
 }
 
-TEST("1.4", 3, a_list_of_or_is_one_node_however_long) {
+TEST("precedence.4", 3, a_list_of_or_is_one_node_however_long) {
     expect("a or b or c or d", "(a OR b OR c OR d)");
     if (is_too_deep(reading_of_many("a and ", "", 5000)))
         fail_msg("5,000 conditions joined by AND are refused as too deep: they are one list");

@@ -114,10 +114,10 @@ static void check_expression(size_t operator_count) {
     arena_deinit(&e.arena);
 }
 
-PROPERTY_TEST("1.3", 1, any_symbolic_operators_group_by_their_levels, 2000) {
+PROPERTY_TEST("precedence.3", 1, any_symbolic_operators_group_by_their_levels, 2000) {
     check_expression(SYMBOLS);
 }
 
-PROPERTY_TEST("1.4", 1, any_expression_with_and_and_or_groups_by_its_levels, 2000) {
+PROPERTY_TEST("precedence.4", 1, any_expression_with_and_and_or_groups_by_its_levels, 2000) {
     check_expression(ARRAY_LEN(binaries));
 }

@@ -76,32 +76,32 @@ static void expect_plan(const char *query, const char *shape, const char *rule) 
 
 /* ---- pushdown -------------------------------------------------------------------------------- */
 
-TEST("5.1", 1, an_on_condition_filters_the_nullable_side_before_the_join) {
+TEST("outer-joins.1", 1, an_on_condition_filters_the_nullable_side_before_the_join) {
     expect_plan("select 1 from a left join b on a.k = b.k and y > 5", "(a left b?)",
                 "A row of b that fails ON matches nothing, so the scan of b must drop it");
 }
 
-TEST("5.1", 1, an_on_condition_does_not_filter_the_preserved_side) {
+TEST("outer-joins.1", 1, an_on_condition_does_not_filter_the_preserved_side) {
     expect_plan("select 1 from a left join b on a.k = b.k and x > 5", "(a left? b)",
                 "A row of a that fails ON is still returned, so only the join may test x > 5");
 }
 
-TEST("5.2", 1, a_where_condition_filters_the_preserved_side_before_the_join) {
+TEST("outer-joins.2", 1, a_where_condition_filters_the_preserved_side_before_the_join) {
     expect_plan("select 1 from a left join b on a.k = b.k where x > 5", "(a? left b)",
                 "A row of a that fails WHERE is never returned, so the scan of a must drop it");
 }
 
-TEST("5.2", 1, a_where_condition_does_not_filter_the_nullable_side) {
+TEST("outer-joins.2", 1, a_where_condition_does_not_filter_the_nullable_side) {
     expect_plan("select 1 from a left join b on a.k = b.k where y is null", "(a left b)?",
                 "WHERE must see the NULLs that the join adds, so it is tested above the join");
 }
 
-TEST("5.2", 0, a_filter_on_the_join_key_reaches_both_sides) {
+TEST("outer-joins.2", 0, a_filter_on_the_join_key_reaches_both_sides) {
     expect_plan("select 1 from a left join b on a.k = b.k where a.k = 5", "(a? left b?)",
                 "a.k = 5 and a.k = b.k imply b.k = 5, which must filter the scan of b");
 }
 
-TEST("5.3", 1, no_condition_passes_a_full_join) {
+TEST("outer-joins.3", 1, no_condition_passes_a_full_join) {
     const char *rule = "A full join preserves both sides, so neither may be filtered below it";
     expect_plan("select 1 from a full join b on a.k = b.k and y > 5", "(a full? b)", rule);
     expect_plan("select 1 from a full join b on a.k = b.k and x > 5", "(a full? b)", rule);
@@ -121,21 +121,21 @@ static void expect_rejects(const char *condition, bool rejects) {
              explained(plan));
 }
 
-TEST("5.2", 2, a_condition_that_is_null_for_a_padded_row_makes_the_join_inner) {
+TEST("outer-joins.2", 2, a_condition_that_is_null_for_a_padded_row_makes_the_join_inner) {
     expect_rejects("y > 5", true);
     expect_rejects("y + 1 < x", true);
     expect_rejects("y not in (1, 2)", true);
     expect_rejects("coalesce(y, 9) > 5", false);
 }
 
-TEST("5.2", 2, is_not_null_rejects_a_padded_row_and_is_null_does_not) {
+TEST("outer-joins.2", 2, is_not_null_rejects_a_padded_row_and_is_null_does_not) {
     expect_rejects("y is not null", true);
     expect_rejects("y is null", false);
     expect_rejects("x is not null", false);
     expect_rejects("coalesce(y, x) is not null", false);
 }
 
-TEST("5.2", 2, a_truth_test_rejects_a_padded_row_unless_it_is_negated) {
+TEST("outer-joins.2", 2, a_truth_test_rejects_a_padded_row_unless_it_is_negated) {
     expect_rejects("(y > 5) is true", true);
     expect_rejects("(y > 5) is false", true);
     expect_rejects("(y is not null) is false", false);
@@ -144,42 +144,42 @@ TEST("5.2", 2, a_truth_test_rejects_a_padded_row_unless_it_is_negated) {
     expect_rejects("(x > 5) is true", false);
 }
 
-TEST("5.2", 2, a_search_in_an_array_rejects_a_padded_row_unless_it_is_negated) {
+TEST("outer-joins.2", 2, a_search_in_an_array_rejects_a_padded_row_unless_it_is_negated) {
     expect_rejects("y = any ($1)", true);
     expect_rejects("y <> all ($1)", false);
 }
 
-TEST("5.2", 2, an_or_rejects_a_padded_row_only_if_every_branch_does) {
+TEST("outer-joins.2", 2, an_or_rejects_a_padded_row_only_if_every_branch_does) {
     expect_rejects("y > 5 or y is not null", true);
     expect_rejects("y > 5 or x > 5", false);
     expect_rejects("y is null or y > 5", false);
 }
 
-TEST("5.2", 2, an_and_rejects_a_padded_row_if_one_part_does) {
+TEST("outer-joins.2", 2, an_and_rejects_a_padded_row_if_one_part_does) {
     expect_rejects("(x > 5 and y > 5) or y < 0", true);
     expect_rejects("(x > 5 and y is null) or y < 0", false);
 }
 
-TEST("5.2", 2, the_negation_of_a_false_condition_accepts_a_padded_row) {
+TEST("outer-joins.2", 2, the_negation_of_a_false_condition_accepts_a_padded_row) {
     expect_rejects("not (y > 5)", true);
     expect_rejects("not (y is not null and x > 5)", false);
 }
 
-TEST("5.3", 3, a_full_join_keeps_the_side_whose_values_where_requires) {
+TEST("outer-joins.3", 3, a_full_join_keeps_the_side_whose_values_where_requires) {
     expect_plan("select 1 from a full join b on a.k = b.k where x > 5", "(a? left b)",
                 "x > 5 drops the unmatched rows of b, so only a is still preserved");
     expect_plan("select 1 from a full join b on a.k = b.k where y > 5", "(b? left a)",
                 "y > 5 drops the unmatched rows of a, so only b is still preserved");
 }
 
-TEST("5.3", 3, a_full_join_is_inner_if_where_requires_both_sides) {
+TEST("outer-joins.3", 3, a_full_join_is_inner_if_where_requires_both_sides) {
     expect_plan("select 1 from a full join b on a.k = b.k where x < y", "(a inner? b)",
                 "x < y drops the unmatched rows of both sides, so the join is an inner join");
 }
 
 /* ---- subqueries ------------------------------------------------------------------------------ */
 
-TEST("5.4", 4, a_correlated_condition_becomes_the_condition_of_the_join) {
+TEST("outer-joins.4", 4, a_correlated_condition_becomes_the_condition_of_the_join) {
     const char *rule = "b.k = a.k refers to the outer query, so it must be the key of the join";
     expect_plan("select 1 from a where exists (select from b where b.k = a.k)", "(a semi b)", rule);
     expect_plan("select 1 from a where not exists (select from b where b.k = a.k)", "(a anti b)",
@@ -188,17 +188,17 @@ TEST("5.4", 4, a_correlated_condition_becomes_the_condition_of_the_join) {
                 "(a semi? b)", "Every condition that refers to the outer query moves to the join");
 }
 
-TEST("5.4", 4, an_uncorrelated_condition_stays_in_the_subquery) {
+TEST("outer-joins.4", 4, an_uncorrelated_condition_stays_in_the_subquery) {
     expect_plan("select 1 from a where not exists (select from b where y > 5 and b.k = a.k)",
                 "(a anti b?)", "y > 5 does not refer to the outer query, so it filters the scan");
 }
 
-TEST("5.4", 5, in_matches_only_if_its_comparison_is_true) {
+TEST("outer-joins.4", 5, in_matches_only_if_its_comparison_is_true) {
     expect_plan("select 1 from a where x in (select y from b)", "(a semi b)",
                 "x = y must be the key of the join, and a NULL must match nothing");
 }
 
-TEST("5.4", 5, not_in_drops_a_row_if_a_comparison_is_null) {
+TEST("outer-joins.4", 5, not_in_drops_a_row_if_a_comparison_is_null) {
     expect_plan("select 1 from a where x not in (select y from b)", "(a null-aware anti b)",
                 "If x = y is NULL, NOT IN is not true, so the anti-join must count it as a match");
 }

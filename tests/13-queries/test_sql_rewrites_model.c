@@ -125,7 +125,8 @@ static bool must_reject(const struct condition *c) {
     return is_known_null(needs_value ? c->left : c);
 }
 
-PROPERTY_TEST("5.2", 2, any_condition_makes_a_join_inner_only_if_no_padded_row_passes_it, 2500) {
+PROPERTY_TEST("outer-joins.2", 2, any_condition_makes_a_join_inner_only_if_no_padded_row_passes_it,
+              2500) {
     struct sql_fixture fixture;
     create_tables(&fixture);
     const struct condition *where = draw_condition(&fixture.arena, 3, X_AND_Y);
@@ -200,7 +201,7 @@ static void check_query(struct sql_fixture *fixture, const char *query,
     sql_fixture_deinit(fixture);
 }
 
-PROPERTY_TEST("5.3", 1, any_outer_join_returns_the_rows_that_it_means, 1200) {
+PROPERTY_TEST("outer-joins.3", 1, any_outer_join_returns_the_rows_that_it_means, 1200) {
     static const char *const kinds[] = {"left", "right", "full", "full"};
     struct sql_fixture fixture;
     struct model_table tables[2], expected = {0};
@@ -230,7 +231,7 @@ PROPERTY_TEST("5.3", 1, any_outer_join_returns_the_rows_that_it_means, 1200) {
                 tables, &expected);
 }
 
-PROPERTY_TEST("5.4", 5, any_unnested_subquery_returns_the_rows_that_it_means, 800) {
+PROPERTY_TEST("outer-joins.4", 5, any_unnested_subquery_returns_the_rows_that_it_means, 800) {
     static const char *const forms[] = {"exists (select", "not exists (select", "x in (select y",
                                         "x not in (select y"};
     struct sql_fixture fixture;

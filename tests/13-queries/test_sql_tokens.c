@@ -58,7 +58,7 @@ static void expect_tokens(int invariant, const char *text, const char *expected)
     arena_deinit(&arena);
 }
 
-TEST("0.1", 1, the_first_character_decides_the_kind_of_token) {
+TEST("parsing.1", 1, the_first_character_decides_the_kind_of_token) {
     expect_tokens(1, "10", "integer(10)");
     expect_tokens(1, ">=", "operator(>=)");
     expect_tokens(1, ", ;", "punctuation(,) punctuation(;)");
@@ -68,50 +68,50 @@ TEST("0.1", 1, the_first_character_decides_the_kind_of_token) {
     expect_tokens(1, ":: {", "cast(::) other({)");
 }
 
-TEST("0.1", 1, tokens_need_no_space_between_them) {
+TEST("parsing.1", 1, tokens_need_no_space_between_them) {
     expect_tokens(1, "10>=2", "integer(10) operator(>=) integer(2)");
     expect_tokens(1, "9-0", "integer(9) operator(-) integer(0)");
 }
 
-TEST("0.1", 1, a_point_starts_a_number_only_before_a_digit) {
+TEST("parsing.1", 1, a_point_starts_a_number_only_before_a_digit) {
     expect_tokens(1, ".5", "numeric(.5)");
     expect_tokens(1, ".*", "punctuation(.) operator(*)");
     note("the text is \".\"; the byte after its end is a digit, which must not be read");
     expect_tokens(1, ".", "punctuation(.)");
 }
 
-TEST("0.1", 1, a_backslash_is_no_escape_in_a_plain_string) {
+TEST("parsing.1", 1, a_backslash_is_no_escape_in_a_plain_string) {
     expect_tokens(1, "'a\\x62'", "string(a\\x62)");
 }
 
-TEST("0.1", 4, the_error_of_a_malformed_token_is_returned) {
+TEST("parsing.1", 4, the_error_of_a_malformed_token_is_returned) {
     expect_tokens(4, " 'Ada", "error: unterminated quoted string at or near \"'Ada\"");
     expect_tokens(4, "\"id", "error: unterminated quoted identifier at or near \"\"id\"");
     expect_tokens(4, "2x", "error: trailing junk after numeric literal at or near \"2x\"");
     expect_tokens(4, "$1x", "error: trailing junk after parameter at or near \"$1x\"");
 }
 
-TEST("0.2", 2, a_word_is_a_keyword_or_an_identifier) {
+TEST("parsing.2", 2, a_word_is_a_keyword_or_an_identifier) {
     expect_tokens(2, "from people", "keyword(from) identifier(people)");
     expect_tokens(2, "fromage fro", "identifier(fromage) identifier(fro)");
 }
 
-TEST("0.2", 1, a_word_ends_at_the_first_character_that_cannot_be_in_a_name) {
+TEST("parsing.2", 1, a_word_ends_at_the_first_character_that_cannot_be_in_a_name) {
     expect_tokens(1, "id>=2", "identifier(id) operator(>=) integer(2)");
     expect_tokens(1, "_line_2$", "identifier(_line_2$)");
     expect_tokens(1, "été", "identifier(été)");
 }
 
-TEST("0.2", 1, a_prefix_belongs_to_the_string_after_it) {
+TEST("parsing.2", 1, a_prefix_belongs_to_the_string_after_it) {
     expect_tokens(1, "E'a\\x62' e", "string(ab) identifier(e)");
 }
 
-TEST("0.2", 2, words_are_folded_to_lower_case) {
+TEST("parsing.2", 2, words_are_folded_to_lower_case) {
     expect_tokens(2, "FROM People", "keyword(from) identifier(people)");
     expect_tokens(2, "A_Z", "identifier(a_z)");
 }
 
-TEST("0.2", 2, every_keyword_gets_its_number_and_keeps_its_position) {
+TEST("parsing.2", 2, every_keyword_gets_its_number_and_keeps_its_position) {
     struct arena arena;
     arena_init(&arena, 0);
     for (enum sql_keyword keyword = KW_NO_KEYWORD + 1; keyword < KW_COUNT; keyword++) {
@@ -128,7 +128,7 @@ TEST("0.2", 2, every_keyword_gets_its_number_and_keeps_its_position) {
     arena_deinit(&arena);
 }
 
-TEST("0.2", 1, a_long_word_is_consumed_whole_and_its_name_is_truncated) {
+TEST("parsing.2", 1, a_long_word_is_consumed_whole_and_its_name_is_truncated) {
     struct arena arena;
     arena_init(&arena, 0);
     const char *expected = arena_printf(&arena, "identifier(a%0*d)", SQL_NAME_MAX - 1, 0);
@@ -139,7 +139,7 @@ TEST("0.2", 1, a_long_word_is_consumed_whole_and_its_name_is_truncated) {
     arena_deinit(&arena);
 }
 
-TEST("0.2", 0, truncating_a_name_leaves_one_notice_in_lower_case) {
+TEST("parsing.2", 0, truncating_a_name_leaves_one_notice_in_lower_case) {
     struct arena arena;
     struct sql_lexer lexer;
     struct sql_token token;
@@ -167,7 +167,7 @@ static void draw_word(struct buf *text, struct buf *expected) {
     buf_printf(expected, "%s(%s%s)", *suffix == '\0' ? "keyword" : "identifier", word, suffix);
 }
 
-PROPERTY_TEST("0.2", 1, any_sequence_of_tokens_is_read_back, 1000) {
+PROPERTY_TEST("parsing.2", 1, any_sequence_of_tokens_is_read_back, 1000) {
     static const struct sample values[] = {
         {"2", "integer(2)"},        {".25", "numeric(.25)"},          {"$3", "parameter($3)"},
         {"'A, b'", "string(A, b)"}, {"\"From\"", "identifier(From)"}, {"_x", "identifier(_x)"}};

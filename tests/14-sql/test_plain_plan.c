@@ -1,4 +1,4 @@
-/* test_plain_plan.c - lesson 9: operators, their planner, and UPDATE. */
+/* test_plain_plan.c - lesson 14.2: operators, their planner, and UPDATE. */
 #include "plain_plan.h"
 
 #include <stdlib.h>
@@ -186,19 +186,19 @@ static void assert_table(int invariant, const char *expected, struct client *cli
     plain_sql_free(db);
 }
 
-SQL_TEST("9.1", 1, a_scan_decodes_each_row) {
+SQL_TEST("plans.1", 1, a_scan_decodes_each_row) {
     set_up(client, "CREATE TABLE t (name text PRIMARY KEY, n bigint, city text)");
     assert_table(1, "", client, "t");
     set_up(client, "INSERT INTO t VALUES ('Ada', -5, 'London'), ('Edsger', 0, 'Austin')");
     assert_table(1, "Ada|-5|London Edsger|0|Austin", client, "t");
 }
 
-SQL_TEST("9.1", 1, a_missing_field_is_null) {
+SQL_TEST("plans.1", 1, a_missing_field_is_null) {
     set_up(client, PEOPLE "INSERT INTO people VALUES (4, NULL, 5), (5, NULL, NULL)");
     assert_table(1, "1|Ada|36 2|Grace|null 3|Edsger|72 4|null|5 5|null|null", client, "people");
 }
 
-SQL_TEST("9.1", 1, a_field_is_found_by_its_column_id) {
+SQL_TEST("plans.1", 1, a_field_is_found_by_its_column_id) {
     set_up(client, "CREATE TABLE t (id int PRIMARY KEY, a int, b int, c int, d int); "
                    "INSERT INTO t VALUES (1, 20, 30, 40, 50), (2, 20, NULL, NULL, 50)");
     set_up(client, "ALTER TABLE t DROP a, DROP d");
@@ -206,7 +206,7 @@ SQL_TEST("9.1", 1, a_field_is_found_by_its_column_id) {
     assert_table(1, "1|30|40 2|null|null", client, "t");
 }
 
-SQL_TEST("9.1", 0, a_scan_reports_a_malformed_row_and_a_failed_read) {
+SQL_TEST("plans.1", 0, a_scan_reports_a_malformed_row_and_a_failed_read) {
     set_up(client, PEOPLE);
     struct plain_sql *db = begin(client);
     struct plain_operator *scan = scan_of(db, "people"), *cancelled = scan_of(db, "people");
@@ -246,28 +246,28 @@ static struct plain_operator *filter_of(struct plain_sql *db, const char *rows,
     return plain_new_filter(input, expr);
 }
 
-OPERATOR_TEST("9.2", 2, a_filter_returns_the_rows_that_meet_its_condition) {
+OPERATOR_TEST("plans.2", 2, a_filter_returns_the_rows_that_meet_its_condition) {
     assert_rows(2, "5|c 7|d", filter_of(db, "1|a 2|b 5|c 7|d 3|e", "k > 4"));
 }
 
-OPERATOR_TEST("9.2", 2, null_does_not_pass_a_filter) {
+OPERATOR_TEST("plans.2", 2, null_does_not_pass_a_filter) {
     assert_rows(2, "5|b", filter_of(db, "null|a 5|b", "k <> 4"));
     note("b is NULL, and its field `boolean` happens to be true");
     assert_rows(2, "", filter_of(db, "1|a", "b"));
 }
 
-OPERATOR_TEST("9.2", 2, a_filter_ends_with_its_input) {
+OPERATOR_TEST("plans.2", 2, a_filter_ends_with_its_input) {
     assert_rows(2, "", filter_of(db, "", "true"));
     assert_rows(2, "", filter_of(db, "1|a", "1 / k > 1"));
 }
 
-OPERATOR_TEST("9.2", 2, a_filter_can_skip_thousands_of_rows) {
+OPERATOR_TEST("plans.2", 2, a_filter_can_skip_thousands_of_rows) {
     struct plain_operator *filter = filter_of(db, "5|b", "k > 4");
     prepend_many(filter->input, "1|a");
     assert_rows(2, "5|b", filter);
 }
 
-OPERATOR_TEST("9.2", 0, a_filter_passes_on_errors) {
+OPERATOR_TEST("plans.2", 0, a_filter_passes_on_errors) {
     assert_fails_with(STATUS_UNAVAILABLE, filter_of(db, "1|a !", "k > 1"));
     assert_fails_with(STATUS_INVALID, filter_of(db, "1|a 0|b", "1 / k > 1"));
 }
@@ -281,17 +281,17 @@ static struct plain_operator *projection_of(struct plain_sql *db, const char *ro
     return project;
 }
 
-OPERATOR_TEST("9.3", 1, a_projection_computes_its_columns_from_the_input_row) {
+OPERATOR_TEST("plans.3", 1, a_projection_computes_its_columns_from_the_input_row) {
     assert_rows(1, "a|2|1 b|null|null", projection_of(db, "1|a null|b", "s, k + 1, k"));
     assert_rows(1, "a b", projection_of(db, "1|a null|b", "s"));
 }
 
-OPERATOR_TEST("9.3", 1, a_projection_computes_nothing_without_a_row) {
+OPERATOR_TEST("plans.3", 1, a_projection_computes_nothing_without_a_row) {
     assert_rows(1, "", projection_of(db, "", "1 / 0"));
     assert_rows(1, "6", projection_of(db, "2|a", "12 / k"));
 }
 
-OPERATOR_TEST("9.3", 0, a_projection_passes_on_errors) {
+OPERATOR_TEST("plans.3", 0, a_projection_passes_on_errors) {
     assert_fails_with(STATUS_UNAVAILABLE, projection_of(db, "1|a !", "k"));
     assert_fails_with(STATUS_INVALID, projection_of(db, "0|a", "1 / k, s"));
 }
@@ -328,29 +328,29 @@ static void assert_built(int invariant, const char *expected, struct plain_sql *
                          row_text(db, each->row, 2));
 }
 
-OPERATOR_TEST("9.4", 4, the_hash_table_holds_a_copy_of_each_right_row) {
+OPERATOR_TEST("plans.4", 4, the_hash_table_holds_a_copy_of_each_right_row) {
     assert_built(4, "1|a 2|b 2|c", db, "1|a 2|b 2|c");
     assert_built(4, "", db, "");
 }
 
-OPERATOR_TEST("9.4", 3, the_hash_table_holds_no_null_key) { assert_built(3, "", db, "null|a"); }
+OPERATOR_TEST("plans.4", 3, the_hash_table_holds_no_null_key) { assert_built(3, "", db, "null|a"); }
 
-OPERATOR_TEST("9.4", 0, building_passes_on_errors) {
+OPERATOR_TEST("plans.4", 0, building_passes_on_errors) {
     assert_status(STATUS_UNAVAILABLE, plain_join_build(join_of(db, "", "1|a !", 0), &error));
     db->arena->over_budget = true;
     assert_status(STATUS_TOO_LARGE, plain_join_build(join_of(db, "", "1|a", 0), &error));
 }
 
-OPERATOR_TEST("9.5", 3, a_join_pairs_the_rows_with_equal_keys) {
+OPERATOR_TEST("plans.5", 3, a_join_pairs_the_rows_with_equal_keys) {
     assert_rows(3, "1|a|1|y 3|c|3|x", join_of(db, "1|a 2|b 3|c", "3|x 1|y 4|z", 0));
     assert_rows(3, "2|b|3|b", join_of(db, "1|a 2|b", "3|b 1|c", 1));
 }
 
-OPERATOR_TEST("9.5", 3, a_key_may_occur_many_times_on_both_sides) {
+OPERATOR_TEST("plans.5", 3, a_key_may_occur_many_times_on_both_sides) {
     assert_rows(3, "1|a|1|x 1|a|1|y 1|b|1|x 1|b|1|y", join_of(db, "1|a 1|b", "1|x 1|y", 0));
 }
 
-OPERATOR_TEST("9.5", 3, a_null_key_matches_nothing) {
+OPERATOR_TEST("plans.5", 3, a_null_key_matches_nothing) {
     assert_rows(3, "0|b|0|y", join_of(db, "null|a 0|b null|c", "null|x 0|y", 0));
     struct sql_datum null = sql_datum_null(SQL_INT8);
     int64_t key = 1;
@@ -364,7 +364,7 @@ OPERATOR_TEST("9.5", 3, a_null_key_matches_nothing) {
     assert_rows(3, "", join);
 }
 
-OPERATOR_TEST("9.5", 3, keys_that_share_a_bucket_do_not_match) {
+OPERATOR_TEST("plans.5", 3, keys_that_share_a_bucket_do_not_match) {
     int64_t other = 2;
     while (bucket_of(other) != bucket_of(1))
         other++;
@@ -373,19 +373,19 @@ OPERATOR_TEST("9.5", 3, keys_that_share_a_bucket_do_not_match) {
     assert_rows(3, "1|a|1|x 1|a|1|z", join_of(db, "1|a", right, 0));
 }
 
-OPERATOR_TEST("9.5", 3, either_input_of_a_join_may_be_empty) {
+OPERATOR_TEST("plans.5", 3, either_input_of_a_join_may_be_empty) {
     assert_rows(3, "", join_of(db, "", "0|x", 0));
     assert_rows(3, "", join_of(db, "0|a 1|b", "", 0));
     assert_rows(3, "", join_of(db, "", "", 0));
 }
 
-OPERATOR_TEST("9.5", 3, a_join_can_skip_thousands_of_rows) {
+OPERATOR_TEST("plans.5", 3, a_join_can_skip_thousands_of_rows) {
     struct plain_operator *join = join_of(db, "5|b", "5|x", 0);
     prepend_many(join->input, "1|a");
     assert_rows(3, "5|b|5|x", join);
 }
 
-OPERATOR_TEST("9.5", 0, a_join_passes_on_errors) {
+OPERATOR_TEST("plans.5", 0, a_join_passes_on_errors) {
     assert_fails_with(STATUS_UNAVAILABLE, join_of(db, "1|a !", "1|x", 0));
     assert_fails_with(STATUS_UNAVAILABLE, join_of(db, "1|a", "1|x !", 0));
 }
@@ -403,7 +403,7 @@ static void assert_where(int invariant, const char *expected, struct plain_opera
     assert_rows(invariant, expected, plan);
 }
 
-SQL_TEST("9.6", 2, where_keeps_the_rows_that_meet_it) {
+SQL_TEST("plans.6", 2, where_keeps_the_rows_that_meet_it) {
     set_up(client, PEOPLE);
     struct plain_sql *db = begin(client);
     struct plain_operator *plan = scan_of(db, "people");
@@ -417,7 +417,7 @@ SQL_TEST("9.6", 2, where_keeps_the_rows_that_meet_it) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.6", 5, an_equal_primary_key_narrows_the_scan) {
+SQL_TEST("plans.6", 5, an_equal_primary_key_narrows_the_scan) {
     set_up(client, PEOPLE);
     struct plain_sql *db = begin(client);
     assert_where(5, "2|Grace|null", scan_of(db, "people"), "id = 2");
@@ -429,7 +429,7 @@ SQL_TEST("9.6", 5, an_equal_primary_key_narrows_the_scan) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.6", 5, a_text_primary_key_narrows_the_scan_too) {
+SQL_TEST("plans.6", 5, a_text_primary_key_narrows_the_scan_too) {
     set_up(client, "CREATE TABLE t (s text PRIMARY KEY); INSERT INTO t VALUES ('a'), ('ab')");
     struct plain_sql *db = begin(client);
     struct plain_operator *scan = scan_of(db, "t"), *plan = scan;
@@ -455,7 +455,7 @@ static void assert_same_as_a_filter(struct plain_sql *db, const char *condition)
         condition, rows, expected);
 }
 
-SQL_TEST("9.6", 2, a_scan_is_narrowed_only_if_no_other_row_can_match) {
+SQL_TEST("plans.6", 2, a_scan_is_narrowed_only_if_no_other_row_can_match) {
     static const char *const conditions[] = {"id = 1 OR id = 3",    "id = 1 OR age > 40",
                                              "age > 40 OR id = 1",  "NOT id = 2",
                                              "(id = 2) = false",    "(id = 2) IS NOT NULL",
@@ -473,7 +473,7 @@ SQL_TEST("9.6", 2, a_scan_is_narrowed_only_if_no_other_row_can_match) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.6", 2, other_conditions_lose_no_rows) {
+SQL_TEST("plans.6", 2, other_conditions_lose_no_rows) {
     set_up(client, PEOPLE);
     struct plain_sql *db = begin(client);
     assert_where(2, "1|Ada|36", scan_of(db, "people"), "age = 36");
@@ -497,7 +497,7 @@ static void assert_from(const char *expected, struct plain_sql *db, const char *
     assert_rows(3, expected, plan);
 }
 
-SQL_TEST("9.7", 3, from_becomes_a_scan_or_a_join) {
+SQL_TEST("plans.7", 3, from_becomes_a_scan_or_a_join) {
     set_up(client, PEOPLE NOTES);
     struct plain_sql *db = begin(client);
     assert_from("1|Ada|36 2|Grace|null 3|Edsger|72", db, "people");
@@ -506,7 +506,7 @@ SQL_TEST("9.7", 3, from_becomes_a_scan_or_a_join) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.7", 3, on_may_name_the_right_column_first) {
+SQL_TEST("plans.7", 3, on_may_name_the_right_column_first) {
     set_up(client, PEOPLE NOTES);
     struct plain_sql *db = begin(client);
     assert_from("1|3|goto|3|Edsger|72 2|1|engines|1|Ada|36 3|3|paths|3|Edsger|72", db,
@@ -514,7 +514,7 @@ SQL_TEST("9.7", 3, on_may_name_the_right_column_first) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.7", 3, either_input_of_a_join_may_be_a_join) {
+SQL_TEST("plans.7", 3, either_input_of_a_join_may_be_a_join) {
     set_up(
         client,
         "CREATE TABLE t (k int PRIMARY KEY, up int); INSERT INTO t VALUES (1, 2), (2, 3), (3, 4)");
@@ -524,7 +524,7 @@ SQL_TEST("9.7", 3, either_input_of_a_join_may_be_a_join) {
     plain_sql_free(db);
 }
 
-SQL_TEST("9.7", 0, on_must_equate_one_column_of_each_input) {
+SQL_TEST("plans.7", 0, on_must_equate_one_column_of_each_input) {
     static const char *const wrong[] = {
         "people JOIN notes ON id < author",     "people JOIN notes ON id = age",
         "people JOIN notes ON n = author",      "people JOIN notes ON 1 = author",
@@ -554,7 +554,7 @@ static void assert_query(int invariant, const char *expected, struct client *cli
     plain_sql_free(db);
 }
 
-SQL_TEST("9.8", 0, the_example_of_the_lesson_runs) {
+SQL_TEST("plans.8", 0, the_example_of_the_lesson_runs) {
     set_up(client, PEOPLE NOTES);
     assert_query(0, "name|topic\nEdsger|goto\nEdsger|paths\nSELECT 2", client,
                  "SELECT name, topic FROM people JOIN notes ON id = author WHERE age > 40");
@@ -562,7 +562,7 @@ SQL_TEST("9.8", 0, the_example_of_the_lesson_runs) {
                  "SELECT *, age + 1 AS next FROM people WHERE id = 1");
 }
 
-SQL_TEST("9.8", 0, a_wrong_query_fails_even_on_an_empty_table) {
+SQL_TEST("plans.8", 0, a_wrong_query_fails_even_on_an_empty_table) {
     set_up(client, "CREATE TABLE t (k int PRIMARY KEY)");
     assert_query(0, "k\nSELECT 0", client, "SELECT k FROM t");
     assert_query(0, "INVALID", client, "SELECT k FROM pets");
@@ -574,7 +574,7 @@ SQL_TEST("9.8", 0, a_wrong_query_fails_even_on_an_empty_table) {
     "CREATE TABLE t (k int PRIMARY KEY, a int, b int NOT NULL); "                                  \
     "INSERT INTO t VALUES (1, 10, 11), (2, 20, 21), (3, NULL, 31)"
 
-SQL_TEST("9.9", 6, update_changes_and_counts_the_matching_rows) {
+SQL_TEST("plans.9", 6, update_changes_and_counts_the_matching_rows) {
     size_t count = 99;
     set_up(client, PAIRS);
     struct plain_sql *db = begin(client);
@@ -588,19 +588,19 @@ SQL_TEST("9.9", 6, update_changes_and_counts_the_matching_rows) {
     assert_table(6, "1|10|0 2|20|0 3|null|31", client, "t");
 }
 
-SQL_TEST("9.9", 6, every_assignment_reads_the_old_row) {
+SQL_TEST("plans.9", 6, every_assignment_reads_the_old_row) {
     set_up(client, PAIRS);
     assert_query(6, "UPDATE 1", client, "UPDATE t SET a = b, b = a WHERE k = 1");
     assert_table(6, "1|11|10 2|20|21 3|null|31", client, "t");
 }
 
-SQL_TEST("9.9", 6, a_row_leaves_its_old_primary_key) {
+SQL_TEST("plans.9", 6, a_row_leaves_its_old_primary_key) {
     set_up(client, PAIRS);
     assert_query(6, "UPDATE 1", client, "UPDATE t SET k = 9 WHERE k = 1");
     assert_table(6, "2|20|21 3|null|31 9|10|11", client, "t");
 }
 
-SQL_TEST("9.9", 6, a_row_may_take_a_key_that_another_gives_up) {
+SQL_TEST("plans.9", 6, a_row_may_take_a_key_that_another_gives_up) {
     set_up(client, PAIRS);
     assert_query(6, "UPDATE 3", client, "UPDATE t SET k = k + 1");
     assert_table(6, "2|10|11 3|20|21 4|null|31", client, "t");
@@ -608,7 +608,7 @@ SQL_TEST("9.9", 6, a_row_may_take_a_key_that_another_gives_up) {
     assert_table(6, "2|null|31 3|20|21 4|10|11", client, "t");
 }
 
-SQL_TEST("9.9", 6, a_failed_update_reports_its_error_and_changes_nothing) {
+SQL_TEST("plans.9", 6, a_failed_update_reports_its_error_and_changes_nothing) {
     set_up(client, PAIRS);
     assert_query(6, "EXISTS", client, "UPDATE t SET k = 2 WHERE k = 1");
     assert_query(6, "EXISTS", client, "UPDATE t SET k = 9");
@@ -622,7 +622,7 @@ SQL_TEST("9.9", 6, a_failed_update_reports_its_error_and_changes_nothing) {
     assert_table(6, "1|10|11 2|20|21 3|null|31", client, "t");
 }
 
-SQL_TEST("9.9", 4, an_update_keeps_the_text_of_rows_from_earlier_pages) {
+SQL_TEST("plans.9", 4, an_update_keeps_the_text_of_rows_from_earlier_pages) {
     set_up(client, "CREATE TABLE t (k int PRIMARY KEY, s text); "
                    "INSERT INTO t SELECT n, 'row ' || n FROM generate_series(1, 900) n");
     assert_query(6, "UPDATE 900", client, "UPDATE t SET k = k + 500");
@@ -694,6 +694,6 @@ static void compare_random_statements(struct client *client) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("9.9", 0, any_statement_does_what_the_full_sql_layer_does, 25) {
+PROPERTY_TEST("plans.9", 0, any_statement_does_what_the_full_sql_layer_does, 25) {
     fixture_test(compare_random_statements);
 }

@@ -1,4 +1,5 @@
-/* test_plain_sql.c - lesson 0. The full SQL layer reads what plain_sql.c writes, and vice versa. */
+/* test_plain_sql.c - lesson 14.1. The full SQL layer reads what plain_sql.c writes, and vice
+ * versa. */
 #include <stdio.h>
 
 #include "co.h"
@@ -81,7 +82,7 @@ static const struct sql_table *stored_table(struct plain_sql *db, const char *na
     return table;
 }
 
-SQL_TEST("0.1", 1, the_full_sql_layer_can_use_a_created_table) {
+SQL_TEST("tables.1", 1, the_full_sql_layer_can_use_a_created_table) {
     struct plain_sql *db = begin(client);
     assert_ok(create(db, CREATE_PEOPLE), &error);
     assert_holds(5, txn_commit_timestamp(db->txn) == 0, "only plain_run_statement may commit");
@@ -95,7 +96,7 @@ SQL_TEST("0.1", 1, the_full_sql_layer_can_use_a_created_table) {
     assert_full_sql(1, "name\nAda\nSELECT 1\n", client, "SELECT name FROM people WHERE id = 1");
 }
 
-SQL_TEST("0.1", 1, a_second_table_cannot_take_the_same_name) {
+SQL_TEST("tables.1", 1, a_second_table_cannot_take_the_same_name) {
     set_up(client, CREATE_PEOPLE);
     struct plain_sql *db = begin(client);
     enum status status =
@@ -104,7 +105,7 @@ SQL_TEST("0.1", 1, a_second_table_cannot_take_the_same_name) {
                  status_name(status));
 }
 
-SQL_TEST("0.1", 5, creating_a_table_passes_on_errors) {
+SQL_TEST("tables.1", 5, creating_a_table_passes_on_errors) {
     struct plain_sql *db = begin(client);
     assert_ok(create(db, CREATE_PEOPLE), &error);
     assert_status(STATUS_EXISTS,
@@ -114,7 +115,7 @@ SQL_TEST("0.1", 5, creating_a_table_passes_on_errors) {
     plain_sql_free(db);
 }
 
-SQL_TEST("0.2", 1, each_table_is_found_by_its_name) {
+SQL_TEST("tables.2", 1, each_table_is_found_by_its_name) {
     struct sql_table people = {0}, pets = {0};
     set_up(client, CREATE_PEOPLE "; CREATE TABLE pets (name text PRIMARY KEY)");
     struct plain_sql *db = begin(client);
@@ -126,7 +127,7 @@ SQL_TEST("0.2", 1, each_table_is_found_by_its_name) {
     plain_sql_free(db);
 }
 
-SQL_TEST("0.2", 5, only_an_unknown_name_is_reported_as_not_found) {
+SQL_TEST("tables.2", 5, only_an_unknown_name_is_reported_as_not_found) {
     struct sql_table table;
     set_up(client, CREATE_PEOPLE);
     struct plain_sql *db = begin(client);
@@ -142,7 +143,7 @@ SQL_TEST("0.2", 5, only_an_unknown_name_is_reported_as_not_found) {
 }
 
 /* The name is in the write buffer, so only the read of the descriptor waits, and is cancelled. */
-SQL_TEST("0.2", 5, a_failed_read_of_the_descriptor_is_reported) {
+SQL_TEST("tables.2", 5, a_failed_read_of_the_descriptor_is_reported) {
     struct sql_table table;
     struct plain_sql *db = begin(client);
     struct slice id = plain_encode_id(db, 101);
@@ -166,7 +167,7 @@ static enum status insert(struct plain_sql *db, int id, const char *name, const 
     return plain_insert_row(db, stored_table(db, "people"), row, &error);
 }
 
-SQL_TEST("0.3", 2, a_row_has_the_bytes_in_the_example_of_the_lesson) {
+SQL_TEST("tables.3", 2, a_row_has_the_bytes_in_the_example_of_the_lesson) {
     struct slice key = SLICE_LITERAL("\0\0\0\0\0\0\0\x65\0\0\0\1\1\x80\0\0\0\0\0\0\2");
     struct slice value = SLICE_LITERAL("\x01\x14\x05Grace\x0c\x08New York");
     char shown[200];
@@ -183,7 +184,7 @@ SQL_TEST("0.3", 2, a_row_has_the_bytes_in_the_example_of_the_lesson) {
     plain_sql_free(db);
 }
 
-SQL_TEST("0.3", 2, the_full_sql_layer_reads_inserted_rows) {
+SQL_TEST("tables.3", 2, the_full_sql_layer_reads_inserted_rows) {
     set_up(client, CREATE_PEOPLE);
     struct plain_sql *db = begin(client);
     assert_ok(insert(db, 10, NULL, "Rotterdam"), &error);
@@ -193,7 +194,7 @@ SQL_TEST("0.3", 2, the_full_sql_layer_reads_inserted_rows) {
                     "SELECT * FROM people");
 }
 
-SQL_TEST("0.3", 2, a_field_has_the_id_of_its_column_and_not_its_position) {
+SQL_TEST("tables.3", 2, a_field_has_the_id_of_its_column_and_not_its_position) {
     set_up(client, "CREATE TABLE people (id int PRIMARY KEY, old text, name text, city text)");
     set_up(client, "ALTER TABLE people DROP COLUMN old");
     struct plain_sql *db = begin(client);
@@ -204,7 +205,7 @@ SQL_TEST("0.3", 2, a_field_has_the_id_of_its_column_and_not_its_position) {
                  reply);
 }
 
-SQL_TEST("0.3", 3, an_insert_never_overwrites_a_row) {
+SQL_TEST("tables.3", 3, an_insert_never_overwrites_a_row) {
     set_up(client, CREATE_PEOPLE ";" INSERT_PEOPLE);
     struct plain_sql *db = begin(client);
     enum status status = end(db, insert(db, 1, "Alan", "Wilmslow"));
@@ -255,17 +256,19 @@ static void assert_scan(const char *expected, struct client *client, const char 
     plain_sql_free(db);
 }
 
-SQL_TEST("0.4", 4, a_scan_returns_every_page_of_a_span) { assert_scan("abcde", client, "af"); }
+SQL_TEST("tables.4", 4, a_scan_returns_every_page_of_a_span) { assert_scan("abcde", client, "af"); }
 
-SQL_TEST("0.4", 4, a_scan_reads_its_spans_in_the_given_order) {
+SQL_TEST("tables.4", 4, a_scan_reads_its_spans_in_the_given_order) {
     assert_scan("xabde", client, "xyacdf");
 }
 
-SQL_TEST("0.4", 4, an_empty_span_does_not_end_a_scan) { assert_scan("ax", client, "abghijxy"); }
+SQL_TEST("tables.4", 4, an_empty_span_does_not_end_a_scan) {
+    assert_scan("ax", client, "abghijxy");
+}
 
-SQL_TEST("0.4", 4, a_scan_without_spans_has_no_rows) { assert_scan("", client, ""); }
+SQL_TEST("tables.4", 4, a_scan_without_spans_has_no_rows) { assert_scan("", client, ""); }
 
-SQL_TEST("0.4", 5, a_failed_read_is_not_the_end_of_the_table) {
+SQL_TEST("tables.4", 5, a_failed_read_is_not_the_end_of_the_table) {
     struct plain_sql *db = begin(client);
     struct txn_scan span = {.start = SLICE_LITERAL("a"), .end = SLICE_LITERAL("z")};
     struct plain_table_scan scan = {.txn = db->txn, .spans = &span, .span_count = 1};
@@ -301,14 +304,14 @@ static void assert_plain(const char *expected, struct client *client, const char
                  strchr(reply, '\n') ? "" : error.message, expected);
 }
 
-SQL_TEST("0.5", 5, a_table_is_created_filled_and_queried) {
+SQL_TEST("tables.5", 5, a_table_is_created_filled_and_queried) {
     assert_plain("CREATE TABLE\n", client, CREATE_PEOPLE);
     assert_plain("INSERT 0 3\n", client, INSERT_PEOPLE);
     assert_plain("name\nGrace\nEdsger\nSELECT 2\n", client,
                  "SELECT name FROM people WHERE id >= 2");
 }
 
-SQL_TEST("0.5", 5, a_failed_statement_reports_its_error_and_stores_nothing) {
+SQL_TEST("tables.5", 5, a_failed_statement_reports_its_error_and_stores_nothing) {
     set_up(client, CREATE_PEOPLE ";" INSERT_PEOPLE);
     assert_plain("INVALID", client, "SELEC 1");
     assert_plain("INVALID", client, "SELECT age FROM people");
@@ -321,7 +324,7 @@ SQL_TEST("0.5", 5, a_failed_statement_reports_its_error_and_stores_nothing) {
     assert_full_sql(5, "id\n1\n2\n10\nSELECT 3\n", client, "SELECT id FROM people");
 }
 
-SQL_TEST("0.5", 2, a_table_may_have_one_column_or_hundreds) {
+SQL_TEST("tables.5", 2, a_table_may_have_one_column_or_hundreds) {
     struct buf text = BUF_INIT;
     assert_plain("CREATE TABLE\n", client, "CREATE TABLE narrow (name text PRIMARY KEY)");
     assert_plain("INSERT 0 2\n", client, "INSERT INTO narrow VALUES ('b'), ('')");
@@ -336,7 +339,7 @@ SQL_TEST("0.5", 2, a_table_may_have_one_column_or_hundreds) {
     buf_deinit(&text);
 }
 
-SQL_TEST("0.5", 4, an_insert_does_not_read_its_own_rows) {
+SQL_TEST("tables.5", 4, an_insert_does_not_read_its_own_rows) {
     set_up(client, CREATE_PEOPLE "; INSERT INTO people SELECT generate_series(1, 600)");
     assert_plain("INSERT 0 600\n", client, "INSERT INTO people SELECT id + 600 FROM people");
     assert_plain("INSERT 0 1\n", client,
@@ -373,6 +376,6 @@ static void compare_random_statements(struct client *client) {
     }
 }
 
-PROPERTY_TEST("0.5", 4, any_query_returns_what_the_full_sql_layer_returns, 25) {
+PROPERTY_TEST("tables.5", 4, any_query_returns_what_the_full_sql_layer_returns, 25) {
     fixture_test(compare_random_statements);
 }

@@ -35,7 +35,7 @@ static const struct sql_table *read_descriptor(struct sql_session *session,
 
 /* ---- entries: ALTER TABLE uses the same backfill, and none of the later functions ------------ */
 
-SQL_TEST("6.1", 2, every_existing_row_gets_its_entry) {
+SQL_TEST("index-build.1", 2, every_existing_row_gets_its_entry) {
     create_table(client);
     query_succeeds(client, "UPDATE t SET v = NULL WHERE id IN (5, 6, 900)");
     query_succeeds(client, "ALTER TABLE t ADD UNIQUE (v)");
@@ -43,13 +43,13 @@ SQL_TEST("6.1", 2, every_existing_row_gets_its_entry) {
     query_returns(client, "SELECT v FROM t ORDER BY v DESC LIMIT 4", "null null null 1000");
 }
 
-SQL_TEST("6.1", 4, a_duplicate_within_one_page_fails_the_build) {
+SQL_TEST("index-build.1", 4, a_duplicate_within_one_page_fails_the_build) {
     create_table(client);
     query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 2");
     query_fails(client, "ALTER TABLE t ADD UNIQUE (v)", "could not create unique index");
 }
 
-SQL_TEST("6.1", 4, a_duplicate_of_an_earlier_slice_fails_the_build) {
+SQL_TEST("index-build.1", 4, a_duplicate_of_an_earlier_slice_fails_the_build) {
     create_table(client);
     query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 1000");
     query_fails(client, "ALTER TABLE t ADD UNIQUE (v)", "could not create unique index");
@@ -65,7 +65,7 @@ static enum status refill_page(void *arg, const struct sql_batch *rows, struct s
     return sql_backfill(&refill->session->context, refill->walk.table, 1, rows, error);
 }
 
-SQL_TEST("6.1", 4, an_entry_that_a_writer_made_for_the_same_row_is_no_duplicate) {
+SQL_TEST("index-build.1", 4, an_entry_that_a_writer_made_for_the_same_row_is_no_duplicate) {
     struct sql_session *session = client->session;
     struct refill refill = {.session = session};
     struct sql_catalog_pins pins = {0};
@@ -113,7 +113,7 @@ static void finish_build(struct build *build) {
     client_close(&build->client);
 }
 
-SQL_TEST("6.2", 0, dropping_the_index_ends_its_build) {
+SQL_TEST("index-build.2", 0, dropping_the_index_ends_its_build) {
     struct build build;
     create_table(client);
     query_succeeds(client, "INSERT INTO t SELECT generate_series(1001, 5000)");
@@ -126,21 +126,21 @@ SQL_TEST("6.2", 0, dropping_the_index_ends_its_build) {
     query_fails(client, "DROP INDEX by_v", "does not exist");
 }
 
-SQL_TEST("6.3", 0, the_planner_uses_a_finished_index) {
+SQL_TEST("index-build.3", 0, the_planner_uses_a_finished_index) {
     create_table(client);
     query_succeeds(client, "CREATE INDEX by_v ON t (v)");
     expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 700");
     query_returns(client, "SELECT id FROM t WHERE v = 700", "700");
 }
 
-SQL_TEST("6.3", 0, a_build_finds_its_index_after_another_was_dropped) {
+SQL_TEST("index-build.3", 0, a_build_finds_its_index_after_another_was_dropped) {
     create_table(client);
     query_succeeds(client, "CREATE INDEX by_w ON t (w); DROP INDEX by_w");
     query_succeeds(client, "CREATE INDEX by_v ON t (v)");
     expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 700");
 }
 
-SQL_TEST("6.3", 3, no_query_reads_an_incomplete_index) {
+SQL_TEST("index-build.3", 3, no_query_reads_an_incomplete_index) {
     struct build build;
     create_table(client);
     start_build(&build, client, "CREATE INDEX by_v ON t (v)");
@@ -152,7 +152,7 @@ SQL_TEST("6.3", 3, no_query_reads_an_incomplete_index) {
     finish_build(&build);
 }
 
-SQL_TEST("6.3", 1, writes_during_the_build_are_in_the_index) {
+SQL_TEST("index-build.3", 1, writes_during_the_build_are_in_the_index) {
     struct build build;
     create_table(client);
     start_build(&build, client, "CREATE INDEX by_v ON t (v)");
@@ -164,7 +164,7 @@ SQL_TEST("6.3", 1, writes_during_the_build_are_in_the_index) {
                   "0 2 998 2000");
 }
 
-SQL_TEST("6.3", 1, a_writer_that_has_not_heard_of_the_index_cannot_commit) {
+SQL_TEST("index-build.3", 1, a_writer_that_has_not_heard_of_the_index_cannot_commit) {
     struct client writer;
     create_table(client);
     client_open(&writer, client->fixture);
@@ -174,7 +174,7 @@ SQL_TEST("6.3", 1, a_writer_that_has_not_heard_of_the_index_cannot_commit) {
     client_close(&writer);
 }
 
-SQL_TEST("6.3", 3, each_of_two_builds_publishes_its_own_index) {
+SQL_TEST("index-build.3", 3, each_of_two_builds_publishes_its_own_index) {
     struct build build;
     create_table(client);
     start_build(&build, client, "CREATE INDEX by_v ON t (v)");
@@ -184,7 +184,7 @@ SQL_TEST("6.3", 3, each_of_two_builds_publishes_its_own_index) {
     expect_index_scan(client, "by_w", "SELECT id FROM t WHERE w = 7");
 }
 
-SQL_TEST("6.4", 5, a_failed_build_leaves_no_index_behind) {
+SQL_TEST("index-build.4", 5, a_failed_build_leaves_no_index_behind) {
     create_table(client);
     query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 1000");
     query_fails(client, "CREATE UNIQUE INDEX by_v ON t (v)", "could not create unique index");
@@ -217,7 +217,7 @@ static const struct sql_table *end_first_build(struct client *client, bool succe
     return read_descriptor(client->session, pins);
 }
 
-SQL_TEST("6.3", 3, publishing_an_index_changes_nothing_else) {
+SQL_TEST("index-build.3", 3, publishing_an_index_changes_nothing_else) {
     struct sql_catalog_pins pins = {0};
     const struct sql_table *table = end_first_build(client, true, &pins);
     if (table->index_count != 3 || table->indexes[2].state != SQL_WRITE_ONLY)
@@ -226,7 +226,7 @@ SQL_TEST("6.3", 3, publishing_an_index_changes_nothing_else) {
     sql_catalog_pins_release(&pins);
 }
 
-SQL_TEST("6.4", 5, a_failed_build_removes_only_its_own_index) {
+SQL_TEST("index-build.4", 5, a_failed_build_removes_only_its_own_index) {
     struct sql_catalog_pins pins = {0};
     const struct sql_table *table = end_first_build(client, false, &pins);
     if (table->index_count != 2 || strcmp(table->indexes[1].name, "t_w_key") != 0)
@@ -278,7 +278,7 @@ static void check_last_transaction(struct client *client) {
     sql_catalog_pins_release(&pins);
 }
 
-EXHAUSTIVE_TEST("6.4", 5, every_build_ends_by_changing_its_own_index_and_no_other) {
+EXHAUSTIVE_TEST("index-build.4", 5, every_build_ends_by_changing_its_own_index_and_no_other) {
     fixture_test(check_last_transaction);
 }
 
@@ -380,6 +380,7 @@ static void check_build(struct client *client) {
     client_close(&build.client);
 }
 
-PROPERTY_TEST("6.4", 2, any_build_beside_any_writes_indexes_every_row_or_finds_a_duplicate, 12) {
+PROPERTY_TEST("index-build.4", 2,
+              any_build_beside_any_writes_indexes_every_row_or_finds_a_duplicate, 12) {
     fixture_test(check_build);
 }

@@ -67,7 +67,7 @@ static void expect_usable(bool usable, struct sql_catalog_view view, hlc_timesta
         fail_msg("%s, but the entry is %s", rule, usable ? "refused" : "used");
 }
 
-SQL_TEST("8.1", 1, an_entry_is_used_beyond_the_time_for_which_it_is_known) {
+SQL_TEST("catalog.1", 1, an_entry_is_used_beyond_the_time_for_which_it_is_known) {
     struct sql_catalog_view view = {.txn = begin(client)};
     expect_usable(true, view, 10, 20, "A transaction without a snapshot will read after `from`");
     hlc_timestamp snapshot = take_snapshot(view.txn);
@@ -77,7 +77,7 @@ SQL_TEST("8.1", 1, an_entry_is_used_beyond_the_time_for_which_it_is_known) {
     txn_free(view.txn);
 }
 
-SQL_TEST("8.1", 1, an_older_snapshot_does_not_use_a_newer_entry) {
+SQL_TEST("catalog.1", 1, an_older_snapshot_does_not_use_a_newer_entry) {
     struct sql_catalog_view view = {.txn = begin(client)};
     hlc_timestamp snapshot = take_snapshot(view.txn);
     expect_usable(false, view, snapshot + 1, snapshot + 10,
@@ -86,7 +86,7 @@ SQL_TEST("8.1", 1, an_older_snapshot_does_not_use_a_newer_entry) {
     txn_free(view.txn);
 }
 
-SQL_TEST("8.1", 2, a_historical_read_uses_an_entry_only_within_its_interval) {
+SQL_TEST("catalog.1", 2, a_historical_read_uses_an_entry_only_within_its_interval) {
     hlc_timestamp past = now(client);
     struct sql_catalog_view view = {.txn = begin_at(client, past)};
     const char *rule = "A historical read cannot rely on fences, and must lie within [from, until]";
@@ -96,7 +96,7 @@ SQL_TEST("8.1", 2, a_historical_read_uses_an_entry_only_within_its_interval) {
     txn_free(view.txn);
 }
 
-SQL_TEST("8.1", 3, a_transaction_that_has_changed_the_catalog_bypasses_the_cache) {
+SQL_TEST("catalog.1", 3, a_transaction_that_has_changed_the_catalog_bypasses_the_cache) {
     struct sql_catalog_view view = {.txn = begin(client), .changed = true};
     const char *rule = "A transaction must see its own schema changes, which no cache has";
     expect_usable(false, view, 10, 20, rule);
@@ -105,7 +105,7 @@ SQL_TEST("8.1", 3, a_transaction_that_has_changed_the_catalog_bypasses_the_cache
     txn_free(view.txn);
 }
 
-SQL_TEST("8.2", 4, a_range_refuses_a_descriptor_from_before_its_fence) {
+SQL_TEST("catalog.2", 4, a_range_refuses_a_descriptor_from_before_its_fence) {
     hlc_timestamp known = now(client);
     struct sql_catalog_entry entry = entry_of(known, known);
     struct txn *change = begin(client), *txn = begin(client);
@@ -119,7 +119,7 @@ SQL_TEST("8.2", 4, a_range_refuses_a_descriptor_from_before_its_fence) {
     txn_free(txn);
 }
 
-SQL_TEST("8.2", 4, a_transaction_claims_all_that_the_node_knows) {
+SQL_TEST("catalog.2", 4, a_transaction_claims_all_that_the_node_knows) {
     struct sql_catalog_entry entry = entry_of(10, 20);
     struct txn *txn = begin(client);
     catalog_entry_expect(txn, &entry);
@@ -145,7 +145,7 @@ static void end(const struct sql_catalog_view *view) {
     txn_free(view->txn);
 }
 
-SQL_TEST("8.3", 5, only_a_visit_to_the_tables_range_extends_its_entry) {
+SQL_TEST("catalog.3", 5, only_a_visit_to_the_tables_range_extends_its_entry) {
     hlc_timestamp known = now(client);
     struct sql_catalog_entry entry = entry_of(known, known), *used = &entry;
     struct sql_catalog_view view = use(client, &used);
@@ -161,7 +161,7 @@ SQL_TEST("8.3", 5, only_a_visit_to_the_tables_range_extends_its_entry) {
         fail_msg("The table's range has confirmed the entry, so `until` must advance to that time");
 }
 
-SQL_TEST("8.3", 5, a_slow_transaction_does_not_shorten_an_entry) {
+SQL_TEST("catalog.3", 5, a_slow_transaction_does_not_shorten_an_entry) {
     hlc_timestamp known = now(client);
     struct sql_catalog_entry entry = entry_of(known, known), *used = &entry;
     struct sql_catalog_view slow = use(client, &used);
@@ -172,7 +172,7 @@ SQL_TEST("8.3", 5, a_slow_transaction_does_not_shorten_an_entry) {
             "Another transaction had confirmed the entry for longer; `until` must not go back");
 }
 
-SQL_TEST("8.3", 5, a_schema_change_does_not_confirm_the_entry_that_it_replaces) {
+SQL_TEST("catalog.3", 5, a_schema_change_does_not_confirm_the_entry_that_it_replaces) {
     hlc_timestamp known = now(client);
     struct sql_catalog_entry entry = entry_of(known, known), *used = &entry;
     struct sql_catalog_view view = use(client, &used);
@@ -225,7 +225,7 @@ static void close_node(struct node *node) {
     sql_catalog_cache_free(node->cache);
 }
 
-SQL_TEST("8.3", 6, a_node_reads_the_descriptor_of_an_unchanged_table_once) {
+SQL_TEST("catalog.3", 6, a_node_reads_the_descriptor_of_an_unchanged_table_once) {
     struct node other;
     enum status read;
     open_node(&other, client);
@@ -235,7 +235,7 @@ SQL_TEST("8.3", 6, a_node_reads_the_descriptor_of_an_unchanged_table_once) {
     close_node(&other);
 }
 
-SQL_TEST("8.3", 6, a_refusal_evicts_the_entry) {
+SQL_TEST("catalog.3", 6, a_refusal_evicts_the_entry) {
     struct node other;
     enum status read;
     open_node(&other, client);
@@ -248,7 +248,7 @@ SQL_TEST("8.3", 6, a_refusal_evicts_the_entry) {
     close_node(&other);
 }
 
-SQL_TEST("8.3", 6, a_schema_change_evicts_the_entry_on_its_own_node) {
+SQL_TEST("catalog.3", 6, a_schema_change_evicts_the_entry_on_its_own_node) {
     struct node other;
     enum status read;
     open_node(&other, client);
@@ -260,7 +260,7 @@ SQL_TEST("8.3", 6, a_schema_change_evicts_the_entry_on_its_own_node) {
     close_node(&other);
 }
 
-SQL_TEST("8.3", 4, a_statement_obeys_a_constraint_that_another_node_has_added) {
+SQL_TEST("catalog.3", 4, a_statement_obeys_a_constraint_that_another_node_has_added) {
     struct node other;
     open_node(&other, client);
     query_succeeds(&other.client, "INSERT INTO t VALUES (1)");

@@ -64,7 +64,7 @@ static void check_fit(struct client *client) {
     txn_free(reader);
 }
 
-EXHAUSTIVE_TEST("8.1", 1, every_kind_of_transaction_uses_exactly_the_entries_that_fit_it) {
+EXHAUSTIVE_TEST("catalog.1", 1, every_kind_of_transaction_uses_exactly_the_entries_that_fit_it) {
     fixture_test(check_fit);
 }
 
@@ -198,11 +198,12 @@ static void check_transactions(struct client *client) {
     close_node(&node);
 }
 
-PROPERTY_TEST("8.3", 5, any_transaction_extends_or_evicts_exactly_the_entries_that_it_used, 12) {
+PROPERTY_TEST("catalog.3", 5, any_transaction_extends_or_evicts_exactly_the_entries_that_it_used,
+              12) {
     fixture_test(check_transactions);
 }
 
-SQL_TEST("8.3", 6, the_worked_trace_of_lesson_8_holds) {
+SQL_TEST("catalog.3", 6, the_worked_trace_of_the_catalog_lesson_holds) {
     struct node node;
     struct sql_catalog_view view;
     open_node(&node, client);

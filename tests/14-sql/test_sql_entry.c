@@ -58,29 +58,29 @@ static void expect_keys(const char *index, const int first[3], const char *relat
 
 #define ROW(a, b, c) ((const int[]){(a), (b), (c)})
 
-TEST("5.1", 0, a_row_is_stored_under_its_primary_key_columns_in_their_order) {
+TEST("index-entries.1", 0, a_row_is_stored_under_its_primary_key_columns_in_their_order) {
     expect_keys("", ROW(9, 9, 1), "below", ROW(1, 1, 2), true);
     expect_keys("", ROW(9, 1, 1), "below", ROW(1, 2, 1), true);
     expect_keys("", ROW(NO_VALUE, 1, 1), "equal to", ROW(2, 1, 1), true);
 }
 
-TEST("5.2", 2, equal_values_in_an_ordinary_index_are_ordered_by_primary_key) {
+TEST("index-entries.2", 2, equal_values_in_an_ordinary_index_are_ordered_by_primary_key) {
     expect_keys("CREATE INDEX i ON t (a)", ROW(5, 9, 1), "below", ROW(5, 1, 2), false);
     expect_keys("CREATE INDEX i ON t (a)", ROW(5, 1, 1), "below", ROW(5, 2, 1), false);
 }
 
-TEST("5.2", 2, equal_values_in_a_unique_index_have_the_same_key) {
+TEST("index-entries.2", 2, equal_values_in_a_unique_index_have_the_same_key) {
     expect_keys("CREATE UNIQUE INDEX i ON t (a)", ROW(5, 1, 1), "equal to", ROW(5, 2, 2), true);
 }
 
-TEST("5.2", 2, a_null_in_any_column_exempts_a_row_from_uniqueness) {
+TEST("index-entries.2", 2, a_null_in_any_column_exempts_a_row_from_uniqueness) {
     expect_keys("CREATE UNIQUE INDEX i ON t (a, b)", ROW(NO_VALUE, 1, 1), "below",
                 ROW(NO_VALUE, 1, 2), false);
     expect_keys("CREATE UNIQUE INDEX i ON t (b, a)", ROW(NO_VALUE, 1, 1), "below",
                 ROW(NO_VALUE, 1, 2), false);
 }
 
-TEST("5.2", 3, keys_sort_as_the_index_declares) {
+TEST("index-entries.2", 3, keys_sort_as_the_index_declares) {
     expect_keys("CREATE INDEX i ON t (a DESC NULLS LAST)", ROW(1, 1, 1), "above", ROW(2, 2, 2),
                 false);
     expect_keys("CREATE INDEX i ON t (a NULLS FIRST)", ROW(NO_VALUE, 2, 2), "below", ROW(1, 1, 1),
@@ -96,14 +96,14 @@ static void create_users(struct client *client) {
         "INSERT INTO users VALUES (1, 'ada', 'Oslo'), (2, 'bob', 'Oslo'), (3, NULL, 'Rome')");
 }
 
-SQL_TEST("5.3", 1, an_inserted_row_is_found_through_every_index) {
+SQL_TEST("index-entries.3", 1, an_inserted_row_is_found_through_every_index) {
     create_users(client);
     query_returns(client, "SELECT * FROM users WHERE id = 1", "1|ada|Oslo");
     query_returns(client, "SELECT * FROM users WHERE email = 'bob'", "2|bob|Oslo");
     query_returns(client, "SELECT id FROM users WHERE city = 'Oslo' ORDER BY id", "1 2");
 }
 
-SQL_TEST("5.3", 4, an_insert_never_overwrites_a_unique_key) {
+SQL_TEST("index-entries.3", 4, an_insert_never_overwrites_a_unique_key) {
     create_users(client);
     query_fails(client, "INSERT INTO users VALUES (1, 'eve', 'Bern')", "duplicate key");
     query_fails(client, "INSERT INTO users VALUES (4, 'ada', 'Bern')", "duplicate key");
@@ -112,7 +112,7 @@ SQL_TEST("5.3", 4, an_insert_never_overwrites_a_unique_key) {
     query_returns(client, "SELECT id FROM users WHERE city = 'Bern'", "no rows");
 }
 
-SQL_TEST("5.3", 4, inside_a_transaction_the_insert_itself_reports_a_duplicate) {
+SQL_TEST("index-entries.3", 4, inside_a_transaction_the_insert_itself_reports_a_duplicate) {
     create_users(client);
     query_fails(client, "BEGIN; INSERT INTO users VALUES (4, 'ada', 'Bern')", "duplicate key");
     query_succeeds(client, "ROLLBACK");
@@ -121,13 +121,13 @@ SQL_TEST("5.3", 4, inside_a_transaction_the_insert_itself_reports_a_duplicate) {
     query_returns(client, "SELECT id FROM users WHERE email = 'eve'", "4");
 }
 
-SQL_TEST("5.3", 0, an_error_in_an_index_expression_fails_the_insert) {
+SQL_TEST("index-entries.3", 0, an_error_in_an_index_expression_fails_the_insert) {
     create_users(client);
     query_succeeds(client, "BEGIN; CREATE INDEX ON users ((12 / id)); COMMIT");
     query_fails(client, "INSERT INTO users VALUES (0, 'eve', 'Bern')", "division by zero");
 }
 
-SQL_TEST("5.3", 0, an_index_that_is_still_being_built_gets_its_entry_too) {
+SQL_TEST("index-entries.3", 0, an_index_that_is_still_being_built_gets_its_entry_too) {
     struct pair pair = {0};
     struct sql_error error;
     struct slice ddl = SLICE_LITERAL("CREATE TABLE t (a int PRIMARY KEY, b int UNIQUE, c int)");
@@ -154,14 +154,14 @@ SQL_TEST("5.3", 0, an_index_that_is_still_being_built_gets_its_entry_too) {
     sql_memory_catalog_deinit(&pair.catalog);
 }
 
-SQL_TEST("5.4", 1, a_deleted_row_leaves_no_entry_behind) {
+SQL_TEST("index-entries.4", 1, a_deleted_row_leaves_no_entry_behind) {
     create_users(client);
     query_succeeds(client, "DELETE FROM users WHERE id = 1");
     query_returns(client, "SELECT id FROM users WHERE city = 'Oslo'", "2");
     query_succeeds(client, "INSERT INTO users VALUES (1, 'ada', 'Bern')");
 }
 
-SQL_TEST("5.4", 1, the_worked_trace_of_lesson_5_holds) {
+SQL_TEST("index-entries.4", 1, the_worked_trace_of_the_index_entries_lesson_holds) {
     query_succeeds(client, "CREATE TABLE users (id int PRIMARY KEY, email text UNIQUE, city text)");
     query_succeeds(client, "BEGIN; CREATE INDEX ON users (city); COMMIT");
     query_succeeds(client, "INSERT INTO users VALUES (1, 'ada', 'Oslo')");
@@ -173,7 +173,7 @@ SQL_TEST("5.4", 1, the_worked_trace_of_lesson_5_holds) {
     query_returns(client, "SELECT city, id FROM users ORDER BY city LIMIT 9", "Oslo|2");
 }
 
-SQL_TEST("5.4", 1, a_partial_index_is_untouched_by_the_rows_that_it_excludes) {
+SQL_TEST("index-entries.4", 1, a_partial_index_is_untouched_by_the_rows_that_it_excludes) {
     create_users(client);
     query_succeeds(client, "BEGIN; CREATE UNIQUE INDEX ON users (city) WHERE id > 1; COMMIT");
     query_succeeds(client, "BEGIN; CREATE UNIQUE INDEX ON users (upper(email)); COMMIT");

@@ -90,7 +90,7 @@ static void check_entry(const struct definition *d, const struct sql_table *tabl
     buf_deinit(&primary_key);
 }
 
-PROPERTY_TEST("5.2", 2, any_index_has_entries_of_its_columns_and_the_primary_key, 500) {
+PROPERTY_TEST("index-entries.2", 2, any_index_has_entries_of_its_columns_and_the_primary_key, 500) {
     struct sql_memory_catalog catalog;
     struct definition d;
     struct sql_entry_maker maker;
@@ -228,6 +228,7 @@ static void check_statements(struct client *client) {
     arena_deinit(&w.arena);
 }
 
-PROPERTY_TEST("5.4", 1, after_any_statements_each_index_has_exactly_the_entries_of_its_rows, 20) {
+PROPERTY_TEST("index-entries.4", 1,
+              after_any_statements_each_index_has_exactly_the_entries_of_its_rows, 20) {
     fixture_test(check_statements);
 }

@@ -148,7 +148,7 @@ static void expect_error(struct bench *b, const char *message) {
 
 /* ---- project --------------------------------------------------------------------------------- */
 
-TEST("1.1", 0, a_projection_computes_each_column_for_each_row) {
+TEST("batches.1", 0, a_projection_computes_each_column_for_each_row) {
     struct bench b;
     begin(&b, "SELECT a * 10, a", "[1 2 3] [NULL 5]");
     project(&b, a_with(&b, "*", 10), a(&b));
@@ -156,7 +156,7 @@ TEST("1.1", 0, a_projection_computes_each_column_for_each_row) {
     end(&b);
 }
 
-TEST("1.1", 5, a_projection_leaves_out_the_rows_that_are_not_selected) {
+TEST("batches.1", 5, a_projection_leaves_out_the_rows_that_are_not_selected) {
     struct bench b;
     begin(&b, "SELECT 12 / a", "[(0) 2 (0) 4] [6]");
     project(&b, twelve_by_a(&b), NULL);
@@ -164,7 +164,7 @@ TEST("1.1", 5, a_projection_leaves_out_the_rows_that_are_not_selected) {
     end(&b);
 }
 
-TEST("1.1", 0, an_error_in_a_projection_ends_the_statement) {
+TEST("batches.1", 0, an_error_in_a_projection_ends_the_statement) {
     struct bench b;
     begin(&b, "SELECT 12 / a", "[1 0]");
     project(&b, twelve_by_a(&b), NULL);
@@ -172,7 +172,7 @@ TEST("1.1", 0, an_error_in_a_projection_ends_the_statement) {
     end(&b);
 }
 
-TEST("1.1", 3, a_projection_ends_a_statement_that_is_over_its_memory) {
+TEST("batches.1", 3, a_projection_ends_a_statement_that_is_over_its_memory) {
     struct bench b;
     begin(&b, "SELECT a * 10, over its budget at the second batch", "[1 2] [3 4]");
     project(&b, a_with(&b, "*", 10), NULL);
@@ -183,7 +183,7 @@ TEST("1.1", 3, a_projection_ends_a_statement_that_is_over_its_memory) {
 
 /* ---- filter ---------------------------------------------------------------------------------- */
 
-TEST("1.2", 0, a_filter_keeps_the_rows_for_which_its_condition_is_true) {
+TEST("batches.2", 0, a_filter_keeps_the_rows_for_which_its_condition_is_true) {
     struct bench b;
     begin(&b, "SELECT a WHERE a > 4", "[5 1 NULL 7] [9 2]");
     filter(&b, a_with(&b, ">", 4));
@@ -191,7 +191,7 @@ TEST("1.2", 0, a_filter_keeps_the_rows_for_which_its_condition_is_true) {
     end(&b);
 }
 
-TEST("1.2", 4, a_filter_goes_on_after_a_batch_of_which_nothing_is_left) {
+TEST("batches.2", 4, a_filter_goes_on_after_a_batch_of_which_nothing_is_left) {
     struct bench b;
     begin(&b, "SELECT a WHERE a > 4", "[5 1] [2 3] [4] [8 1] [2]");
     filter(&b, a_with(&b, ">", 4));
@@ -199,7 +199,7 @@ TEST("1.2", 4, a_filter_goes_on_after_a_batch_of_which_nothing_is_left) {
     end(&b);
 }
 
-TEST("1.2", 5, a_filter_does_not_bring_back_rows_that_were_not_selected) {
+TEST("batches.2", 5, a_filter_does_not_bring_back_rows_that_were_not_selected) {
     struct bench b;
     begin(&b, "SELECT a WHERE a > 4", "[(9) 5 1 (8) 6]");
     filter(&b, a_with(&b, ">", 4));
@@ -207,7 +207,7 @@ TEST("1.2", 5, a_filter_does_not_bring_back_rows_that_were_not_selected) {
     end(&b);
 }
 
-TEST("1.2", 5, a_filter_protects_the_division_above_it) {
+TEST("batches.2", 5, a_filter_protects_the_division_above_it) {
     struct bench b;
     begin(&b, "SELECT 12 / a WHERE a <> 0", "[0 3 0 4] [0]");
     filter(&b, a_with(&b, "<>", 0));
@@ -216,7 +216,7 @@ TEST("1.2", 5, a_filter_protects_the_division_above_it) {
     end(&b);
 }
 
-TEST("1.2", 3, a_filter_ends_a_statement_that_is_over_its_memory) {
+TEST("batches.2", 3, a_filter_ends_a_statement_that_is_over_its_memory) {
     struct bench b;
     begin(&b, "SELECT a WHERE a > 4, over its budget at the second batch", "[1 2] [3 4]");
     filter(&b, a_with(&b, ">", 4));
@@ -227,7 +227,7 @@ TEST("1.2", 3, a_filter_ends_a_statement_that_is_over_its_memory) {
 
 /* ---- limit ----------------------------------------------------------------------------------- */
 
-TEST("1.3", 6, a_limit_of_no_rows_asks_for_none) {
+TEST("batches.3", 6, a_limit_of_no_rows_asks_for_none) {
     struct bench b;
     begin(&b, "SELECT a LIMIT 0", "[1 2] [3]");
     limit(&b, 0, 0);
@@ -236,7 +236,7 @@ TEST("1.3", 6, a_limit_of_no_rows_asks_for_none) {
     end(&b);
 }
 
-TEST("1.3", 0, an_offset_beyond_the_end_leaves_no_rows) {
+TEST("batches.3", 0, an_offset_beyond_the_end_leaves_no_rows) {
     struct bench b;
     begin(&b, "SELECT a LIMIT 2 OFFSET 5", "[1 2] [3]");
     limit(&b, 2, 5);
@@ -244,7 +244,7 @@ TEST("1.3", 0, an_offset_beyond_the_end_leaves_no_rows) {
     end(&b);
 }
 
-TEST("1.4", 0, limit_and_offset_count_across_batches) {
+TEST("batches.4", 0, limit_and_offset_count_across_batches) {
     struct bench b;
     begin(&b, "SELECT a LIMIT 4 OFFSET 3", "[1 2] [3 4 5] [6 7 8] [9]");
     limit(&b, 4, 3);
@@ -252,7 +252,7 @@ TEST("1.4", 0, limit_and_offset_count_across_batches) {
     end(&b);
 }
 
-TEST("1.4", 5, limit_and_offset_count_only_selected_rows) {
+TEST("batches.4", 5, limit_and_offset_count_only_selected_rows) {
     struct bench b;
     begin(&b, "SELECT a LIMIT 3 OFFSET 1", "[(1) 2 (3) 4] [(5) 6 7 8]");
     limit(&b, 3, 1);
@@ -260,7 +260,7 @@ TEST("1.4", 5, limit_and_offset_count_only_selected_rows) {
     end(&b);
 }
 
-TEST("1.4", 6, a_limit_stops_everything_below_it_once_it_has_its_rows) {
+TEST("batches.4", 6, a_limit_stops_everything_below_it_once_it_has_its_rows) {
     struct bench b;
     begin(&b, "SELECT a * 10 WHERE a > 4 LIMIT 2", "[5 1] [2 6] [7 8] [9]");
     filter(&b, a_with(&b, ">", 4));
@@ -271,7 +271,7 @@ TEST("1.4", 6, a_limit_stops_everything_below_it_once_it_has_its_rows) {
     end(&b);
 }
 
-TEST("1.4", 0, with_ties_the_rows_like_the_last_one_come_too) {
+TEST("batches.4", 0, with_ties_the_rows_like_the_last_one_come_too) {
     static const struct sql_sort_key by_a = {0, false, false};
     struct bench b;
     begin(&b, "SELECT a ORDER BY a FETCH FIRST 2 ROWS WITH TIES", "[1 2 2] [2 3] [4]");
@@ -383,10 +383,10 @@ static void check_operators(size_t kind_count) {
     end(&b);
 }
 
-PROPERTY_TEST("1.2", 5, any_filters_and_projections_give_the_rows_of_their_query, 400) {
+PROPERTY_TEST("batches.2", 5, any_filters_and_projections_give_the_rows_of_their_query, 400) {
     check_operators(2);
 }
 
-PROPERTY_TEST("1.4", 0, any_limits_give_the_rows_of_their_query_and_pull_no_more, 2000) {
+PROPERTY_TEST("batches.4", 0, any_limits_give_the_rows_of_their_query_and_pull_no_more, 2000) {
     check_operators(4);
 }

@@ -238,12 +238,12 @@ static void expect_no_gather(const char *query, const char *why) {
 
 /* ---- the first rows of an order -------------------------------------------------------------- */
 
-TEST("2.1", 1, the_best_of_all_are_chosen_from_the_best_of_each_range) {
+TEST("pushdown.1", 1, the_best_of_all_are_chosen_from_the_best_of_each_range) {
     expect_travel("SELECT grams FROM stones ORDER BY grams LIMIT 2", 2 * RANGES);
     expect_travel("SELECT id, grams FROM stones ORDER BY grams DESC, id LIMIT 3", 3 * RANGES);
 }
 
-TEST("2.1", 1, rows_that_an_offset_passes_over_travel_too) {
+TEST("pushdown.1", 1, rows_that_an_offset_passes_over_travel_too) {
     expect_travel("SELECT grams FROM stones ORDER BY grams DESC LIMIT 1 OFFSET 2", 3 * RANGES);
 }
 
@@ -251,15 +251,15 @@ TEST("2.1", 1, rows_that_an_offset_passes_over_travel_too) {
 
 #define FIRST_WHERE(condition) "SELECT id FROM stones WHERE " condition " ORDER BY id + 0 LIMIT 1"
 
-TEST("2.2", 2, a_condition_on_the_row_alone_travels) {
+TEST("pushdown.2", 2, a_condition_on_the_row_alone_travels) {
     expect_travel(FIRST_WHERE("grams * 2 < 100 AND upper(kind) <> 'CHALK'"), RANGES);
 }
 
-TEST("2.2", 2, what_is_known_at_the_start_travels_as_a_value) {
+TEST("pushdown.2", 2, what_is_known_at_the_start_travels_as_a_value) {
     expect_travel(FIRST_WHERE("kind = current_user::text"), RANGES);
 }
 
-TEST("2.2", 2, what_needs_the_session_stays_however_deep_it_lies) {
+TEST("pushdown.2", 2, what_needs_the_session_stays_however_deep_it_lies) {
     expect_no_gather(FIRST_WHERE("grams > 1000 * random()"),
                      "random() needs the session, which a range does not have");
     expect_no_gather(FIRST_WHERE("to_timestamp(grams)::date = '1970-01-01'"),
@@ -268,12 +268,12 @@ TEST("2.2", 2, what_needs_the_session_stays_however_deep_it_lies) {
 
 /* ---- filters --------------------------------------------------------------------------------- */
 
-TEST("2.3", 3, a_filter_over_the_whole_table_runs_at_the_ranges) {
+TEST("pushdown.3", 3, a_filter_over_the_whole_table_runs_at_the_ranges) {
     expect_travel("SELECT id FROM stones WHERE grams > 750", 3);
     expect_travel("SELECT id FROM (SELECT id, grams * 2 AS g FROM stones) s WHERE g > 1500", 3);
 }
 
-TEST("2.3", 3, a_filter_node_above_a_scan_counts_like_the_filter_of_the_scan) {
+TEST("pushdown.3", 3, a_filter_node_above_a_scan_counts_like_the_filter_of_the_scan) {
     struct cluster c;
     begin(&c, "SELECT id FROM stones WHERE grams > 750");
     struct sql_plan *plan = plan_query(&c), *node = plan;
@@ -290,18 +290,18 @@ TEST("2.3", 3, a_filter_node_above_a_scan_counts_like_the_filter_of_the_scan) {
     end(&c);
 }
 
-TEST("2.3", 3, a_scan_without_a_filter_sends_no_program) {
+TEST("pushdown.3", 3, a_scan_without_a_filter_sends_no_program) {
     expect_no_gather("SELECT * FROM stones", "every row has to travel anyway");
 }
 
-TEST("2.3", 3, a_scan_with_bounds_sends_no_program) {
+TEST("pushdown.3", 3, a_scan_with_bounds_sends_no_program) {
     expect_no_gather("SELECT id FROM stones WHERE id > 9 AND grams > 750",
                      "the bounds of the key leave few rows to read");
     expect_no_gather("SELECT id FROM stones WHERE id < 3 AND grams > 750",
                      "the bounds of the key leave few rows to read");
 }
 
-TEST("2.3", 3, an_equality_on_a_part_of_the_key_is_a_bound_too) {
+TEST("pushdown.3", 3, an_equality_on_a_part_of_the_key_is_a_bound_too) {
     struct cluster c;
     begin(&c, "SELECT id FROM stones WHERE id = 3 AND grams > 750");
     struct sql_plan *plan = plan_query(&c), *scan = plan;
@@ -313,7 +313,7 @@ TEST("2.3", 3, an_equality_on_a_part_of_the_key_is_a_bound_too) {
     end(&c);
 }
 
-TEST("2.3", 2, a_query_that_is_asked_for_each_row_stays) {
+TEST("pushdown.3", 2, a_query_that_is_asked_for_each_row_stays) {
     expect_no_gather("SELECT id FROM stones a WHERE grams > (SELECT grams FROM stones b "
                      "WHERE b.id = a.id + 1)",
                      "the subquery reads rows that may lie on another range");
@@ -321,33 +321,33 @@ TEST("2.3", 2, a_query_that_is_asked_for_each_row_stays) {
 
 /* ---- aggregates ------------------------------------------------------------------------------ */
 
-TEST("2.4", 1, distinct_values_are_counted_in_one_place) {
+TEST("pushdown.4", 1, distinct_values_are_counted_in_one_place) {
     expect_travel("SELECT count(DISTINCT kind) FROM stones", STONES);
 }
 
-TEST("2.4", 1, one_aggregate_that_needs_all_rows_keeps_the_others_with_it) {
+TEST("pushdown.4", 1, one_aggregate_that_needs_all_rows_keeps_the_others_with_it) {
     expect_travel("SELECT count(*), string_agg(kind, '') FROM stones", STONES);
     expect_no_gather("SELECT sum(grams::float8 ORDER BY grams) FROM stones",
                      "the values are to be added in one order");
 }
 
-TEST("2.4", 2, groups_and_aggregates_that_need_the_session_stay) {
+TEST("pushdown.4", 2, groups_and_aggregates_that_need_the_session_stay) {
     const char *why = "random() needs the session, which a range does not have";
     expect_no_gather("SELECT count(*) FROM stones GROUP BY grams > random()", why);
     expect_no_gather("SELECT sum(grams * random()) FROM stones", why);
     expect_no_gather("SELECT count(*) FILTER (WHERE grams > random()) FROM stones", why);
 }
 
-TEST("2.5", 1, a_count_is_the_sum_of_the_counts) {
+TEST("pushdown.5", 1, a_count_is_the_sum_of_the_counts) {
     expect_travel("SELECT count(*) FROM stones", RANGES);
     expect_travel("SELECT count(grams), sum(grams), min(grams), max(kind) FROM stones", RANGES);
 }
 
-TEST("2.5", 1, an_average_is_made_of_sums_and_counts) {
+TEST("pushdown.5", 1, an_average_is_made_of_sums_and_counts) {
     expect_travel("SELECT avg(grams) FROM stones", RANGES);
 }
 
-TEST("2.5", 0, grouped_aggregates_are_merged_from_the_columns_after_the_keys) {
+TEST("pushdown.5", 0, grouped_aggregates_are_merged_from_the_columns_after_the_keys) {
     struct cluster c;
     begin(&c, "SELECT kind, count(*), avg(grams) FROM stones GROUP BY kind");
     const struct sql_plan *plan = gather_query(&c);
@@ -362,16 +362,16 @@ TEST("2.5", 0, grouped_aggregates_are_merged_from_the_columns_after_the_keys) {
 }
 
 /* Running that plan needs hash aggregation. */
-TEST("3.3", 0, groups_that_lie_on_several_ranges_come_out_once) {
+TEST("hash-join.3", 0, groups_that_lie_on_several_ranges_come_out_once) {
     expect_travel("SELECT kind, count(*), avg(grams) FROM stones GROUP BY kind ORDER BY kind",
                   3 * RANGES);
 }
 
-TEST("2.5", 1, the_filter_of_an_aggregate_is_applied_to_rows_and_not_to_results) {
+TEST("pushdown.5", 1, the_filter_of_an_aggregate_is_applied_to_rows_and_not_to_results) {
     expect_travel("SELECT sum(grams) FILTER (WHERE grams < 50) FROM stones", RANGES);
 }
 
-TEST("2.5", 1, ranges_without_a_matching_row_do_not_change_the_answer) {
+TEST("pushdown.5", 1, ranges_without_a_matching_row_do_not_change_the_answer) {
     expect_travel("SELECT count(*), avg(grams), min(grams) FROM stones WHERE grams > 880", RANGES);
     expect_travel("SELECT count(*), avg(grams), min(grams) FROM stones WHERE grams < 0", RANGES);
 }
@@ -429,7 +429,7 @@ static void expect_pushdown(const struct sql_plan *plan, enum sql_plan_kind kind
                  expected ? "" : "not ");
 }
 
-PROPERTY_TEST("2.3", 1, any_top_n_sort_that_can_run_at_the_ranges_does_so, 150) {
+PROPERTY_TEST("pushdown.3", 1, any_top_n_sort_that_can_run_at_the_ranges_does_so, 150) {
     struct cluster c;
     bool travels = true;
     begin(&c, "");
@@ -444,7 +444,8 @@ PROPERTY_TEST("2.3", 1, any_top_n_sort_that_can_run_at_the_ranges_does_so, 150) 
     end(&c);
 }
 
-PROPERTY_TEST("2.3", 3, any_filter_runs_at_the_ranges_exactly_if_it_can_and_has_no_bounds, 250) {
+PROPERTY_TEST("pushdown.3", 3, any_filter_runs_at_the_ranges_exactly_if_it_can_and_has_no_bounds,
+              250) {
     static const char *const bounds[] = {" AND id > 3", " AND id <= 9", " AND id = 3",
                                          " AND id IN (3, 9)", " AND id BETWEEN 3 AND 9"};
     struct cluster c;
@@ -472,7 +473,7 @@ static const char *draw_aggregate(struct arena *arena, bool *splits) {
     return arena_printf(arena, "%s FILTER (WHERE %s)", sql, draw_condition(arena, splits));
 }
 
-PROPERTY_TEST("2.5", 1, any_aggregates_are_split_exactly_if_all_of_them_can_be, 400) {
+PROPERTY_TEST("pushdown.5", 1, any_aggregates_are_split_exactly_if_all_of_them_can_be, 400) {
     struct cluster c;
     bool splits = true;
     begin(&c, "");

@@ -4,7 +4,7 @@
 #include "query_checks.h"
 #include "sql_partitions.h"
 
-SQL_TEST("3.1", 1, a_join_returns_every_pair_with_equal_keys) {
+SQL_TEST("hash-join.1", 1, a_join_returns_every_pair_with_equal_keys) {
     query_returns(
         client,
         "SELECT x, y FROM (VALUES ('a', 1), ('b', 2), ('c', 2), ('d', 4)) l(x, k)\n"
@@ -12,7 +12,7 @@ SQL_TEST("3.1", 1, a_join_returns_every_pair_with_equal_keys) {
         "a|s b|p b|r c|p c|r");
 }
 
-SQL_TEST("3.1", 1, the_matches_of_one_row_can_fill_several_batches) {
+SQL_TEST("hash-join.1", 1, the_matches_of_one_row_can_fill_several_batches) {
     query_returns(
         client,
         "SELECT count(*) FROM generate_series(1, 1100) a JOIN generate_series(1, 1100) b\n"
@@ -20,7 +20,7 @@ SQL_TEST("3.1", 1, the_matches_of_one_row_can_fill_several_batches) {
         "1210000");
 }
 
-SQL_TEST("3.1", 2, a_null_key_joins_nothing) {
+SQL_TEST("hash-join.1", 2, a_null_key_joins_nothing) {
     /* An outer join stores its first NULL key under hash 0, which is also this key's own hash. */
     query_returns(
         client,
@@ -42,7 +42,7 @@ static uint64_t hash_of(int64_t a, int64_t b) {
     return hash;
 }
 
-SQL_TEST("3.1", 1, different_keys_with_the_same_hash_do_not_match) {
+SQL_TEST("hash-join.1", 1, different_keys_with_the_same_hash_do_not_match) {
     assert_int_equal(hash_of(1, 1), hash_of(2, 4424916958487583457));
     query_returns(client,
                   "WITH same_hash(a, b) AS (VALUES (1, 1), (2, 4424916958487583457),\n"
@@ -51,7 +51,7 @@ SQL_TEST("3.1", 1, different_keys_with_the_same_hash_do_not_match) {
                   "8");
 }
 
-TEST("3.2", 0, a_new_key_gets_the_next_group_number_and_keeps_it) {
+TEST("hash-join.2", 0, a_new_key_gets_the_next_group_number_and_keeps_it) {
     static const enum sql_type type = SQL_INT4;
     static const uint32_t keys[] = {7, 3, 7, 9, 3}, expected[] = {0, 1, 0, 2, 1};
     struct arena arena;
@@ -78,20 +78,20 @@ TEST("3.2", 0, a_new_key_gets_the_next_group_number_and_keeps_it) {
     arena_deinit(&arena);
 }
 
-SQL_TEST("3.3", 0, a_group_accumulates_its_selected_rows_across_batches) {
+SQL_TEST("hash-join.3", 0, a_group_accumulates_its_selected_rows_across_batches) {
     query_returns(client,
                   "SELECT n % 3, count(*), min(n), max(n) FROM generate_series(1, 3000) n\n"
                   "WHERE n % 2 = 0 GROUP BY 1 ORDER BY 1",
                   "0|500|6|3000 1|500|4|2998 2|500|2|2996");
 }
 
-SQL_TEST("3.3", 2, null_keys_form_one_group) {
+SQL_TEST("hash-join.3", 2, null_keys_form_one_group) {
     query_returns(client,
                   "SELECT k, count(*) FROM (VALUES (NULL), (0), (NULL)) t(k) GROUP BY k ORDER BY k",
                   "0|1 null|2");
 }
 
-SQL_TEST("3.3", 0, large_keys_end_the_statement_at_its_memory_limit) {
+SQL_TEST("hash-join.3", 0, large_keys_end_the_statement_at_its_memory_limit) {
     query_succeeds(client, "SET statement_memory = '2MB'");
     query_fails(client,
                 "SELECT count(*) FROM (SELECT n, repeat('x', 100000) AS pad\n"
@@ -105,17 +105,17 @@ static const char many_groups[] =
     "SELECT count(*) AS groups, min(size), max(size) FROM (SELECT count(*) AS size\n"
     "FROM generate_series(1, 160000) n WHERE n % 2 = 0 GROUP BY n % 80000) t";
 
-SQL_TEST("3.4", 3, a_group_is_never_divided_between_passes) {
+SQL_TEST("hash-join.4", 3, a_group_is_never_divided_between_passes) {
     query_succeeds(client, "SET work_mem = '64kB'");
     query_returns(client, many_groups, "40000|2|2");
 }
 
-SQL_TEST("3.4", 3, matching_rows_meet_in_the_same_partition) {
+SQL_TEST("hash-join.4", 3, matching_rows_meet_in_the_same_partition) {
     query_succeeds(client, "SET work_mem = '64kB'");
     query_returns(client, large_join, "30000|1350015000");
 }
 
-SQL_TEST("3.4", 4, partitions_are_divided_until_their_tables_fit) {
+SQL_TEST("hash-join.4", 4, partitions_are_divided_until_their_tables_fit) {
     const char *queries[] = {large_join, many_groups};
     query_succeeds(client, "SET work_mem = '64kB'");
     for (size_t i = 0; i < ARRAY_LEN(queries); i++) {
@@ -125,7 +125,7 @@ SQL_TEST("3.4", 4, partitions_are_divided_until_their_tables_fit) {
     }
 }
 
-SQL_TEST("3.4", 0, a_failed_write_to_a_partition_ends_the_statement) {
+SQL_TEST("hash-join.4", 0, a_failed_write_to_a_partition_ends_the_statement) {
     query_succeeds(client, "SET work_mem = '64kB'");
     sql_server_spill(sql_solo_server(client->fixture->solo))->limit_bytes = 1;
     query_fails(client, large_join, "53400");

@@ -95,11 +95,11 @@ static void repeat(struct client *client, void (*check)(struct client *, struct 
 static void check_joins(struct client *client) { repeat(client, check_join); }
 static void check_groupings(struct client *client) { repeat(client, check_grouping); }
 
-PROPERTY_TEST("3.1", 1, any_join_returns_the_pairs_that_nested_loops_would, 8) {
+PROPERTY_TEST("hash-join.1", 1, any_join_returns_the_pairs_that_nested_loops_would, 8) {
     fixture_test(check_joins);
 }
 
-PROPERTY_TEST("3.3", 2, any_grouping_puts_together_the_selected_rows_with_equal_keys, 8) {
+PROPERTY_TEST("hash-join.3", 2, any_grouping_puts_together_the_selected_rows_with_equal_keys, 8) {
     fixture_test(check_groupings);
 }
 
@@ -133,7 +133,7 @@ static void check_spilling(struct client *client) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("3.4", 3, any_join_or_grouping_has_the_same_result_if_it_spills, 5) {
+PROPERTY_TEST("hash-join.4", 3, any_join_or_grouping_has_the_same_result_if_it_spills, 5) {
     fixture_test(check_spilling);
 }
 
@@ -203,7 +203,7 @@ static int way_of(struct splitter *s, uint32_t level, enum sql_side side, uint64
     return __builtin_ctz(ways);
 }
 
-RANDOM_TEST("3.4", 4, each_level_divides_the_partitions_of_every_earlier_one) {
+RANDOM_TEST("hash-join.4", 4, each_level_divides_the_partitions_of_every_earlier_one) {
     struct splitter s;
     struct prng prng;
     uint64_t pairs[LEVELS + 1][LEVELS + 1] = {0}; /* a bit for each pair of partitions */
@@ -229,7 +229,7 @@ RANDOM_TEST("3.4", 4, each_level_divides_the_partitions_of_every_earlier_one) {
     close_splitter(&s);
 }
 
-TEST("3.4", 0, deferring_a_row_counts_as_work_and_notices_a_cancellation) {
+TEST("hash-join.4", 0, deferring_a_row_counts_as_work_and_notices_a_cancellation) {
     struct splitter s;
     open_splitter(&s);
     begin_split(&s, 1);
@@ -267,11 +267,11 @@ static void check_pass(struct slice first, struct slice second, enum sql_side si
     close_splitter(&s);
 }
 
-TEST("3.4", 4, the_worked_trace_of_lesson_3_holds) {
+TEST("hash-join.4", 4, the_worked_trace_of_the_hash_join_lesson_holds) {
     check_pass(SLICE_LITERAL("aba"), SLICE_LITERAL("cbdc"), SQL_LEFT);
 }
 
-PROPERTY_TEST("3.4", 4, after_any_split_only_rows_with_new_keys_are_deferred, 100) {
+PROPERTY_TEST("hash-join.4", 4, after_any_split_only_rows_with_new_keys_are_deferred, 100) {
     struct slice first = draw_slice(ROWS_MAX, "abcd"), second = draw_slice(ROWS_MAX, "abcd");
     check_pass(first, second, draw_bool() ? SQL_RIGHT : SQL_LEFT);
 }

@@ -66,34 +66,34 @@ static void expect_behind(struct client *client, const char *first, const char *
 
 #define RETRY_FREE_JOBS "UPDATE jobs SET tries = tries + 1 WHERE owner IS NULL RETURNING id, tries"
 
-SQL_TEST("7.1", 1, an_update_that_has_waited_builds_on_the_latest_version) {
+SQL_TEST("row-locks.1", 1, an_update_that_has_waited_builds_on_the_latest_version) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET tries = 10 WHERE id = 1", "COMMIT", RETRY_FREE_JOBS,
                   "id|tries\n1|11\n2|1\nUPDATE 2\n",
                   "A changed row that still qualifies must be used, in its latest version");
 }
 
-SQL_TEST("7.1", 1, a_change_that_was_rolled_back_has_no_effect) {
+SQL_TEST("row-locks.1", 1, a_change_that_was_rolled_back_has_no_effect) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET owner = 'ada' WHERE id = 1", "ROLLBACK", RETRY_FREE_JOBS,
                   "id|tries\n1|1\n2|1\nUPDATE 2\n", "A row that has not changed must be used");
 }
 
-SQL_TEST("7.1", 2, a_row_that_no_longer_qualifies_is_skipped) {
+SQL_TEST("row-locks.1", 2, a_row_that_no_longer_qualifies_is_skipped) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET owner = 'ada' WHERE id = 1", "COMMIT", RETRY_FREE_JOBS,
                   "id|tries\n2|1\nUPDATE 1\n",
                   "A changed row must meet the conditions again, and job 1 has an owner now");
 }
 
-SQL_TEST("7.1", 2, a_deleted_row_is_skipped) {
+SQL_TEST("row-locks.1", 2, a_deleted_row_is_skipped) {
     create_jobs(client);
     expect_behind(client, "DELETE FROM jobs WHERE id = 1", "COMMIT", RETRY_FREE_JOBS,
                   "id|tries\n2|1\nUPDATE 1\n",
                   "A row that was deleted during the wait must be skipped, and only that row");
 }
 
-SQL_TEST("7.1", 1, a_locked_row_keeps_its_row_number) {
+SQL_TEST("row-locks.1", 1, a_locked_row_keeps_its_row_number) {
     create_jobs(client);
     expect_behind(client, "DELETE FROM jobs WHERE id = 1", "COMMIT",
                   "SELECT id, n FROM jobs JOIN generate_series(1, 3) n ON n - id = 0 "
@@ -103,7 +103,7 @@ SQL_TEST("7.1", 1, a_locked_row_keeps_its_row_number) {
                   "the other table's columns are");
 }
 
-SQL_TEST("7.1", 2, a_query_with_a_limit_takes_the_next_row_instead) {
+SQL_TEST("row-locks.1", 2, a_query_with_a_limit_takes_the_next_row_instead) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET owner = 'ada' WHERE id = 1", "COMMIT",
                   "SELECT id FROM jobs WHERE owner IS NULL ORDER BY tries, id LIMIT 1 FOR UPDATE",
@@ -111,14 +111,14 @@ SQL_TEST("7.1", 2, a_query_with_a_limit_takes_the_next_row_instead) {
                   "A changed row must meet the conditions again; after job 1 comes job 2");
 }
 
-SQL_TEST("7.1", 0, a_row_that_has_come_to_qualify_is_not_found) {
+SQL_TEST("row-locks.1", 0, a_row_that_has_come_to_qualify_is_not_found) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET owner = NULL, tries = 5 WHERE id <> 2", "COMMIT",
                   RETRY_FREE_JOBS, "id|tries\n1|6\n2|1\nUPDATE 2\n",
                   "The statement rechecks the rows of its snapshot, in their latest version");
 }
 
-SQL_TEST("7.1", 3, only_a_changed_row_is_tested_again) {
+SQL_TEST("row-locks.1", 3, only_a_changed_row_is_tested_again) {
     create_jobs(client);
     query_succeeds(client, "CREATE SEQUENCE tests");
     expect_behind(client, "UPDATE jobs SET tries = 10 WHERE id = 1", "COMMIT",
@@ -129,7 +129,7 @@ SQL_TEST("7.1", 3, only_a_changed_row_is_tested_again) {
                 "row must be tested again");
 }
 
-SQL_TEST("7.1", 6, at_repeatable_read_a_changed_row_is_a_serialization_failure) {
+SQL_TEST("row-locks.1", 6, at_repeatable_read_a_changed_row_is_a_serialization_failure) {
     create_jobs(client);
     query_succeeds(client, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT tries FROM jobs");
     const char *answer =
@@ -155,7 +155,7 @@ static void write_around_savepoints(struct client *client) {
                            "UPDATE jobs SET tries = 3 WHERE id = 3");
 }
 
-SQL_TEST("7.2", 4, a_rollback_undoes_exactly_the_writes_after_its_savepoint) {
+SQL_TEST("row-locks.2", 4, a_rollback_undoes_exactly_the_writes_after_its_savepoint) {
     write_around_savepoints(client);
     query_succeeds(client, "ROLLBACK TO a; COMMIT");
     expect_rows(client, "SELECT tries FROM jobs", "1 0 0",
@@ -163,14 +163,14 @@ SQL_TEST("7.2", 4, a_rollback_undoes_exactly_the_writes_after_its_savepoint) {
                 "must undo exactly the later writes");
 }
 
-SQL_TEST("7.2", 4, a_savepoint_before_the_first_query_undoes_all_writes) {
+SQL_TEST("row-locks.2", 4, a_savepoint_before_the_first_query_undoes_all_writes) {
     create_jobs(client);
     query_succeeds(client, "BEGIN; SAVEPOINT a; UPDATE jobs SET tries = 1; ROLLBACK TO a; COMMIT");
     expect_rows(client, "SELECT tries FROM jobs", "0 0 0",
                 "All writes came after the savepoint, so ROLLBACK TO must undo them all");
 }
 
-SQL_TEST("7.2", 4, a_rollback_releases_exactly_the_locks_after_its_savepoint) {
+SQL_TEST("row-locks.2", 4, a_rollback_releases_exactly_the_locks_after_its_savepoint) {
     struct client other;
     write_around_savepoints(client);
     query_succeeds(client, "ROLLBACK TO a");
@@ -181,14 +181,14 @@ SQL_TEST("7.2", 4, a_rollback_releases_exactly_the_locks_after_its_savepoint) {
     client_close(&other);
 }
 
-SQL_TEST("7.2", 4, a_rollback_restores_the_settings_of_its_savepoint) {
+SQL_TEST("row-locks.2", 4, a_rollback_restores_the_settings_of_its_savepoint) {
     query_succeeds(client, "BEGIN; SET application_name = 'before'; SAVEPOINT a;"
                            "SET application_name = 'after'; SAVEPOINT b; ROLLBACK TO a");
     expect_rows(client, "SELECT current_setting('application_name')", "before",
                 "ROLLBACK TO must restore the session as of its own savepoint");
 }
 
-SQL_TEST("7.2", 5, a_savepoint_outlives_a_rollback_to_it_and_later_ones_do_not) {
+SQL_TEST("row-locks.2", 5, a_savepoint_outlives_a_rollback_to_it_and_later_ones_do_not) {
     write_around_savepoints(client);
     query_succeeds(client, "ROLLBACK TO a");
     if (strstr(run(client, "ROLLBACK TO a"), "ERROR"))
@@ -197,7 +197,7 @@ SQL_TEST("7.2", 5, a_savepoint_outlives_a_rollback_to_it_and_later_ones_do_not) 
         fail_msg("A rollback to a savepoint must destroy the savepoints that were made after it");
 }
 
-SQL_TEST("7.2", 5, a_rollback_lets_a_failed_transaction_go_on) {
+SQL_TEST("row-locks.2", 5, a_rollback_lets_a_failed_transaction_go_on) {
     write_around_savepoints(client);
     query_fails(client, "SELECT 1 / 0", "22012");
     query_succeeds(client, "ROLLBACK TO b");
@@ -206,7 +206,7 @@ SQL_TEST("7.2", 5, a_rollback_lets_a_failed_transaction_go_on) {
     expect_rows(client, "SELECT tries FROM jobs", "1 2 0", "The work before the savepoint stays");
 }
 
-SQL_TEST("7.2", 5, a_rollback_before_the_first_query_reopens_the_transaction) {
+SQL_TEST("row-locks.2", 5, a_rollback_before_the_first_query_reopens_the_transaction) {
     query_succeeds(client, "BEGIN; SAVEPOINT a");
     query_fails(client, "not sql", "42601");
     query_succeeds(client, "ROLLBACK TO a");
@@ -279,7 +279,8 @@ static void check_rechecks(struct client *client) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("7.1", 1, after_any_changes_a_waiting_update_uses_the_rows_that_still_qualify, 10) {
+PROPERTY_TEST("row-locks.1", 1, after_any_changes_a_waiting_update_uses_the_rows_that_still_qualify,
+              10) {
     fixture_test(check_rechecks);
 }
 
@@ -361,6 +362,7 @@ static void check_savepoints(struct client *client) {
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("7.2", 4, any_rollback_restores_the_writes_locks_and_settings_of_its_savepoint, 15) {
+PROPERTY_TEST("row-locks.2", 4,
+              any_rollback_restores_the_writes_locks_and_settings_of_its_savepoint, 15) {
     fixture_test(check_savepoints);
 }

@@ -16,12 +16,12 @@ static struct sql_spill_space *spill_space(struct client *client) {
     return sql_server_spill(sql_solo_server(client->fixture->solo));
 }
 
-SQL_TEST("4.1", 3, writing_runs_frees_enough_memory_to_reach_the_last_row) {
+SQL_TEST("external-sort.1", 3, writing_runs_frees_enough_memory_to_reach_the_last_row) {
     query_succeeds(client, "SET work_mem = '64kB'; SET statement_memory = '3MB'");
     query_fails(client, unfinished_sort, "division by zero");
 }
 
-SQL_TEST("4.1", 0, a_failed_write_of_a_run_ends_the_statement) {
+SQL_TEST("external-sort.1", 0, a_failed_write_of_a_run_ends_the_statement) {
     query_succeeds(client, "SET work_mem = '64kB'");
     spill_space(client)->limit_bytes = 1;
     query_fails(client, unfinished_sort, "53400");
@@ -29,7 +29,7 @@ SQL_TEST("4.1", 0, a_failed_write_of_a_run_ends_the_statement) {
 
 /* One wide row fills the sorter. It needs no sorting, so only write_run can notice the
  * cancellation. The spill space has no room, so a run that is written to its end fails, too. */
-TEST("4.1", 0, writing_a_run_yields_and_notices_a_cancellation) {
+TEST("external-sort.1", 0, writing_a_run_yields_and_notices_a_cancellation) {
     static const char wide[80000];
     static const enum sql_type types[] = {SQL_TEXT};
     struct exec_fixture f;
@@ -79,24 +79,26 @@ static void expect_sorted(struct client *client, int count, int modulus) {
     mem_free(query);
 }
 
-SQL_TEST("4.2", 1, runs_that_end_one_after_another_lose_no_row) {
+SQL_TEST("external-sort.2", 1, runs_that_end_one_after_another_lose_no_row) {
     expect_sorted(client, 3100, 3100);
 }
 
-SQL_TEST("4.2", 1, the_last_run_may_be_empty) { expect_sorted(client, 2048, 2048); }
+SQL_TEST("external-sort.2", 1, the_last_run_may_be_empty) { expect_sorted(client, 2048, 2048); }
 
-SQL_TEST("4.2", 2, equal_rows_of_different_runs_keep_their_input_order) {
+SQL_TEST("external-sort.2", 2, equal_rows_of_different_runs_keep_their_input_order) {
     expect_sorted(client, 3100, 7);
     expect_sorted(client, 7 * 1024 + 10, 1500);
 }
 
-SQL_TEST("4.3", 1, a_run_that_is_left_over_in_a_pass_is_kept) {
+SQL_TEST("external-sort.3", 1, a_run_that_is_left_over_in_a_pass_is_kept) {
     expect_sorted(client, 8 * 1024 + 10, 8 * 1024 + 10);
 }
 
-SQL_TEST("4.3", 2, the_order_survives_several_passes) { expect_sorted(client, 66 * 1024, 1500); }
+SQL_TEST("external-sort.3", 2, the_order_survives_several_passes) {
+    expect_sorted(client, 66 * 1024, 1500);
+}
 
-SQL_TEST("4.3", 3, only_open_runs_hold_buffers) {
+SQL_TEST("external-sort.3", 3, only_open_runs_hold_buffers) {
     query_succeeds(client, "SET work_mem = '64kB'; SET statement_memory = '2MB'");
     query_returns(client,
                   "SELECT count(pad) FROM (SELECT lpad(n::text, 60) AS pad\n"

@@ -74,7 +74,7 @@ static enum status check_output(struct sorting *s) {
     return STATUS_OK;
 }
 
-SQL_TEST("4.2", 2, the_worked_trace_of_lesson_4_holds) {
+SQL_TEST("external-sort.2", 2, the_worked_trace_of_the_external_sort_lesson_holds) {
     struct sorting s;
     open_sorting(&s, client);
     assert_status(STATUS_OK, add_rows(&s, SLICE_LITERAL("14"), true));
@@ -83,7 +83,7 @@ SQL_TEST("4.2", 2, the_worked_trace_of_lesson_4_holds) {
     close_sorting(&s);
 }
 
-SQL_TEST("4.2", 0, merging_counts_as_work_and_notices_a_cancellation) {
+SQL_TEST("external-sort.2", 0, merging_counts_as_work_and_notices_a_cancellation) {
     struct sorting s;
     struct sql_batch *batch;
     open_sorting(&s, client);
@@ -122,10 +122,10 @@ static void check_sort(struct client *client, size_t runs_min, size_t runs_max) 
 static void check_one_merge(struct client *client) { check_sort(client, 0, SQL_SPILL_WAYS - 1); }
 static void check_passes(struct client *client) { check_sort(client, SQL_SPILL_WAYS, RUNS_MAX); }
 
-PROPERTY_TEST("4.2", 2, any_few_runs_are_merged_in_stable_order, 8) {
+PROPERTY_TEST("external-sort.2", 2, any_few_runs_are_merged_in_stable_order, 8) {
     fixture_test(check_one_merge);
 }
 
-PROPERTY_TEST("4.3", 2, any_number_of_runs_is_merged_in_stable_order, 8) {
+PROPERTY_TEST("external-sort.3", 2, any_number_of_runs_is_merged_in_stable_order, 8) {
     fixture_test(check_passes);
 }

@@ -7,7 +7,7 @@
 
 /* ---- message_end ----------------------------------------------------------------------------- */
 
-TEST("1.1", 0, a_length_counts_itself_and_the_body_but_not_the_type) {
+TEST("messages.1", 0, a_length_counts_itself_and_the_body_but_not_the_type) {
     struct buf out = BUF_INIT;
     for (int i = 0; i < 2; i++) {
         size_t start = out.len;
@@ -51,7 +51,7 @@ static void expect_size(size_t expected, const char *what) {
                  size_bytes);
 }
 
-TEST("1.2", 0, of_two_messages_that_arrive_together_one_is_taken) {
+TEST("messages.2", 0, of_two_messages_that_arrive_together_one_is_taken) {
     expect_decoded(query_and_sync, sizeof(query_and_sync) - 1, STATUS_OK, "a Query and a Sync");
     expect_size(QUERY_BYTES, "a Query of length 13");
     assert_int_equal(PG_QUERY, message.type);
@@ -60,7 +60,7 @@ TEST("1.2", 0, of_two_messages_that_arrive_together_one_is_taken) {
     assert_int_equal(0, message.body.len);
 }
 
-TEST("1.2", 0, a_message_that_is_cut_at_any_byte_is_waited_for) {
+TEST("messages.2", 0, a_message_that_is_cut_at_any_byte_is_waited_for) {
     for (size_t len = 0; len < QUERY_BYTES; len++) {
         expect_decoded(query_and_sync, len, STATUS_WOULD_BLOCK,
                        "a Query of 14 bytes is incomplete");
@@ -68,14 +68,14 @@ TEST("1.2", 0, a_message_that_is_cut_at_any_byte_is_waited_for) {
     }
 }
 
-TEST("1.2", 0, a_message_over_the_limit_is_refused_before_its_body_has_come) {
+TEST("messages.2", 0, a_message_over_the_limit_is_refused_before_its_body_has_come) {
     expect_decoded("Q\0\0\0\144", 5, STATUS_WOULD_BLOCK, "a header announces the limit exactly");
     expect_decoded("Q\0\0\0\145", 5, STATUS_TOO_LARGE, "a header announces more than the limit");
     expect_size(LIMIT + 2, "the message that is to be skipped");
     if (message.type != PG_QUERY) fail_msg("the type of a message that is too large is not told");
 }
 
-TEST("1.2", 0, a_header_that_no_client_can_mean_is_invalid) {
+TEST("messages.2", 0, a_header_that_no_client_can_mean_is_invalid) {
     expect_decoded("Q\0\0\0\3", 5, STATUS_INVALID, "a length of 3 does not even cover itself");
     expect_decoded("Q\377\377\377\377", 5, STATUS_INVALID, "a length is beyond PG_LENGTH_LIMIT");
     expect_decoded("?\0\0\0\4", 5, STATUS_INVALID, "there is no message of type '?'");
@@ -131,38 +131,38 @@ static void expect_answers(const char *story, const char *expected) {
     pg_fixture_deinit(&fixture);
 }
 
-TEST("1.3", 1, a_query_ends_with_one_ready_however_many_statements_it_has) {
+TEST("messages.3", 1, a_query_ends_with_one_ready_however_many_statements_it_has) {
     query("SELECT 7 AS a; BEGIN");
     expect_answers("a Query with two statements", "T a:23, D 7, C SELECT 1, C BEGIN, Z T, closed");
 }
 
-TEST("1.3", 1, a_query_that_fails_ends_with_ready_too) {
+TEST("messages.3", 1, a_query_that_fails_ends_with_ready_too) {
     query("SELEC");
     query("BEGIN");
     expect_answers("a syntax error, then BEGIN; without Z after the error psql waits for ever",
                    "E 42601, Z I, C BEGIN, Z T, closed");
 }
 
-TEST("1.3", 1, a_query_without_its_zero_byte_fails_the_transaction) {
+TEST("messages.3", 1, a_query_without_its_zero_byte_fails_the_transaction) {
     query("BEGIN");
     buf_append(&sent, "Q\0\0\0\12COMMIT", 11);
     expect_answers("BEGIN, then a malformed Query, of which the session has to be told",
                    "C BEGIN, Z T, E 08P01, Z E, closed");
 }
 
-TEST("1.4", 0, parse_bind_and_execute_are_answered_without_a_ready) {
+TEST("messages.4", 0, parse_bind_and_execute_are_answered_without_a_ready) {
     statement("SELECT 7");
     expect_answers("Parse, Bind and Execute, and no Sync", "1, 2, D 7, C SELECT 1, closed");
 }
 
-TEST("1.4", 2, nothing_behind_an_error_is_carried_out) {
+TEST("messages.4", 2, nothing_behind_an_error_is_carried_out) {
     statement("SELEC");
     statement("SELECT 7");
     expect_answers("two statements and no Sync; the first fails, so the rest must be dropped",
                    "E 42601, closed");
 }
 
-TEST("1.5", 2, sync_ends_the_dropping) {
+TEST("messages.5", 2, sync_ends_the_dropping) {
     statement("SELEC");
     pg_send_sync(&sent);
     statement("SELECT 7");
@@ -171,7 +171,7 @@ TEST("1.5", 2, sync_ends_the_dropping) {
                    "E 42601, Z I, 1, 2, D 7, C SELECT 1, Z I, closed");
 }
 
-TEST("1.5", 0, sync_commits_what_came_before_it) {
+TEST("messages.5", 0, sync_commits_what_came_before_it) {
     query("CREATE TABLE t (a int PRIMARY KEY)");
     statement("INSERT INTO t VALUES (1)");
     pg_send_close(&sent, 'P', ""); /* so that Execute does not see the Sync coming, and commit */
@@ -183,7 +183,7 @@ TEST("1.5", 0, sync_commits_what_came_before_it) {
                    "C SELECT 1, Z I, closed");
 }
 
-TEST("1.5", 2, the_worked_trace_of_the_lesson_holds) {
+TEST("messages.5", 2, the_worked_trace_of_the_lesson_holds) {
     query("CREATE TABLE t (a int PRIMARY KEY)");
     statement("INSERT INTO t VALUES (1)");
     statement("INSERT INTO t VALUES (1)");
@@ -201,7 +201,7 @@ static bool has_closed_its_portal(void *arg) {
            memmem(peer->transcript.data, peer->transcript.len, "\n3\n", 3) != NULL;
 }
 
-TEST("1.5", 0, a_commit_that_fails_at_sync_is_reported) {
+TEST("messages.5", 0, a_commit_that_fails_at_sync_is_reported) {
     struct pg_fixture fixture;
     struct pg_peer peer, rival;
     pg_fixture_init(&fixture, 0);
@@ -224,7 +224,7 @@ TEST("1.5", 0, a_commit_that_fails_at_sync_is_reported) {
     pg_fixture_deinit(&fixture);
 }
 
-TEST("1.5", 0, a_message_that_is_refused_fails_the_transaction) {
+TEST("messages.5", 0, a_message_that_is_refused_fails_the_transaction) {
     query("BEGIN");
     buf_append(&sent, "B\0\0\0\4", 5);
     pg_send_sync(&sent);
@@ -232,7 +232,7 @@ TEST("1.5", 0, a_message_that_is_refused_fails_the_transaction) {
                    "C BEGIN, Z T, E 08P01, Z E, closed");
 }
 
-TEST("1.5", 0, a_query_replaces_the_statement_without_a_name) {
+TEST("messages.5", 0, a_query_replaces_the_statement_without_a_name) {
     pg_send_parse(&sent, "", SLICE_LITERAL("SELECT 7"), NULL, 0);
     pg_send_sync(&sent);
     query("");
@@ -242,7 +242,7 @@ TEST("1.5", 0, a_query_replaces_the_statement_without_a_name) {
                    "1, Z I, I, Z I, E 26000, Z I, closed");
 }
 
-TEST("1.5", 0, a_query_closes_the_portal_without_a_name) {
+TEST("messages.5", 0, a_query_closes_the_portal_without_a_name) {
     query("BEGIN");
     pg_send_parse(&sent, "s", SLICE_LITERAL("SELECT 7"), NULL, 0);
     pg_send_bind(&sent, "", "s", NULL, 0, PG_TEXT);
@@ -254,7 +254,7 @@ TEST("1.5", 0, a_query_closes_the_portal_without_a_name) {
                    "C BEGIN, Z T, 1, 2, Z T, I, Z T, E 34000, Z E, closed");
 }
 
-TEST("1.5", 0, a_portal_keeps_its_formats_as_long_as_its_transaction) {
+TEST("messages.5", 0, a_portal_keeps_its_formats_as_long_as_its_transaction) {
     query("BEGIN");
     pg_send_parse(&sent, "", SLICE_LITERAL("SELECT 7"), NULL, 0);
     pg_send_bind(&sent, "p", "", NULL, 0, PG_BINARY);

@@ -4,7 +4,7 @@
 #include "pg_fixture.h"
 #include "property.h"
 
-PROPERTY_TEST("1.1", 0, any_message_gets_its_length_and_leaves_earlier_ones_alone, 200) {
+PROPERTY_TEST("messages.1", 0, any_message_gets_its_length_and_leaves_earlier_ones_alone, 200) {
     static const uint8_t zeros[70000];
     struct slice earlier = draw_slice(8, NULL), body = slice_of(zeros, draw_u64(0, sizeof(zeros)));
     struct buf out = BUF_INIT, expected = BUF_INIT;
@@ -26,7 +26,7 @@ static uint32_t draw_length(void) {
     return (uint32_t)draw_u64(0, draw_chance(30) ? UINT32_MAX : 20);
 }
 
-PROPERTY_TEST("1.2", 0, any_input_is_classified_by_its_header, 3000) {
+PROPERTY_TEST("messages.2", 0, any_input_is_classified_by_its_header, 3000) {
     static const char known[] = "QSBCdcfDEHFPpX";
     uint8_t bytes[24] = {draw_chance(15) ? (uint8_t)draw_u64(0, UINT8_MAX)
                                          : (uint8_t)known[draw_below(strlen(known))]};
@@ -227,7 +227,8 @@ static void check_answers(struct conversation *c) {
     pg_fixture_deinit(&fixture);
 }
 
-PROPERTY_TEST("1.5", 1, any_queries_and_pipelines_get_exactly_the_answers_that_are_owed, 35) {
+PROPERTY_TEST("messages.5", 1, any_queries_and_pipelines_get_exactly_the_answers_that_are_owed,
+              35) {
     static const enum query queries[] = {COUNT,        BEGIN,     BEGIN, INSERT,
                                          SYNTAX_ERROR, MALFORMED, COUNT};
     struct conversation c = {.status = 'I'};

@@ -17,19 +17,19 @@ static void expect_deadline(const char *history, struct etcd_countdown countdown
                  countdown.ttl_s);
 }
 
-TEST("3.1", 0, a_countdown_starts_with_the_ttl_or_the_checkpoint) {
+TEST("leases.1", 0, a_countdown_starts_with_the_ttl_or_the_checkpoint) {
     expect_deadline("granted at 100 s", etcd_countdown_start(10, 0, 100 * NS_PER_S), 110);
     expect_deadline("taken over at 100 s with a checkpoint of 1 s",
                     etcd_countdown_start(10, 1, 100 * NS_PER_S), 101);
 }
 
-TEST("3.2", 0, renewals_do_not_accumulate) {
+TEST("leases.2", 0, renewals_do_not_accumulate) {
     struct etcd_countdown countdown = until_110_s;
     etcd_countdown_renew(&countdown, 103 * NS_PER_S);
     expect_deadline("granted at 100 s and renewed at 103 s", countdown, 113);
 }
 
-TEST("3.3", 0, a_lease_is_expired_from_its_deadline_on) {
+TEST("leases.3", 0, a_lease_is_expired_from_its_deadline_on) {
     uint64_t deadline_ns = until_110_s.deadline_ns;
     if (etcd_countdown_expired(&until_110_s, deadline_ns - 1))
         fail_msg("the lease expires before its deadline, while its holder still relies on it");
@@ -46,7 +46,7 @@ static void expect_remaining(uint64_t now_ms, int expected_s) {
                  seconds(now_ms * NS_PER_MS), actual_s, expected_s);
 }
 
-TEST("3.4", 0, a_client_is_never_promised_more_time_than_is_left) {
+TEST("leases.4", 0, a_client_is_never_promised_more_time_than_is_left) {
     expect_remaining(107000, 3);
     expect_remaining(107100, 2);
     expect_remaining(110000, 0);
@@ -61,13 +61,13 @@ static void expect_checkpoint(uint64_t left_ns, int expected_s) {
                  seconds(left_ns), actual_s, expected_s);
 }
 
-TEST("3.5", 1, a_checkpoint_never_shortens_a_lease) {
+TEST("leases.5", 1, a_checkpoint_never_shortens_a_lease) {
     expect_checkpoint(3 * NS_PER_S, 3);
     expect_checkpoint(2100 * NS_PER_MS, 3);
     expect_checkpoint(1, 1);
 }
 
-TEST("3.5", 1, the_worked_trace_of_lesson_3_holds) {
+TEST("leases.5", 1, the_worked_trace_of_the_leases_lesson_holds) {
     struct etcd_countdown countdown = etcd_countdown_start(200, 0, 0);
     assert_int_equal(200 * NS_PER_S, countdown.deadline_ns);
     assert_int_equal(140, etcd_countdown_checkpoint_s(&countdown, 60 * NS_PER_S));

@@ -16,7 +16,7 @@ static void assert_expires_between(uint64_t earliest_ms, uint64_t latest_ms) {
     if (range->count != 0) fail_msg("the lease should have expired by now");
 }
 
-ETCD_TEST("3", 0, a_grant_takes_no_revision_and_checks_its_arguments) {
+ETCD_TEST("leases", 0, a_grant_takes_no_revision_and_checks_its_arguments) {
     assert_etcd("@1 ID:7 TTL:2", "Lease/LeaseGrant", "ID:7 TTL:1");
     assert_etcd_error(ETCD_LEASE_EXISTS, "Lease/LeaseGrant", "ID:7 TTL:5");
     assert_etcd_error(ETCD_TTL_TOO_LARGE, "Lease/LeaseGrant", "TTL:9000000001");
@@ -26,7 +26,7 @@ ETCD_TEST("3", 0, a_grant_takes_no_revision_and_checks_its_arguments) {
     assert_true(chosen->id > 0);
 }
 
-ETCD_TEST("3.6", 2, a_revocation_deletes_the_attached_keys_in_one_revision) {
+ETCD_TEST("leases.6", 2, a_revocation_deletes_the_attached_keys_in_one_revision) {
     put_with_ttl(10);
     ETCD_DO("Lease/LeaseGrant", "ID:-1 TTL:10");
     for (int key = 'b'; key <= 'e'; key++)
@@ -41,7 +41,7 @@ ETCD_TEST("3.6", 2, a_revocation_deletes_the_attached_keys_in_one_revision) {
     assert_etcd("@12", "Lease/LeaseRevoke", "ID:-1");
 }
 
-ETCD_TEST("3", 0, a_lease_expires_after_its_ttl) {
+ETCD_TEST("leases", 0, a_lease_expires_after_its_ttl) {
     put_with_ttl(5);
     etcd_wait_ms(1500);
     assert_etcd("@2 ID:7 TTL:3 grantedTTL:5 keys:a", "Lease/LeaseTimeToLive", "ID:7 keys:1");
@@ -49,7 +49,7 @@ ETCD_TEST("3", 0, a_lease_expires_after_its_ttl) {
     assert_etcd("@3 ID:7 TTL:-1", "Lease/LeaseTimeToLive", "ID:7");
 }
 
-ETCD_TEST("3", 0, a_keep_alive_restarts_the_ttl) {
+ETCD_TEST("leases", 0, a_keep_alive_restarts_the_ttl) {
     put_with_ttl(5);
     etcd_wait_ms(3000);
     struct local_call *stream = etcd_start("Lease/LeaseKeepAlive", "ID:7");
@@ -59,7 +59,7 @@ ETCD_TEST("3", 0, a_keep_alive_restarts_the_ttl) {
     assert_expires_between(4900, 5100);
 }
 
-ETCD_TEST("3", 0, a_keep_alive_fails_once_the_revocation_is_proposed) {
+ETCD_TEST("leases", 0, a_keep_alive_fails_once_the_revocation_is_proposed) {
     put_with_ttl(5);
     solo_replicator_hold(etcd_fixture.solo->replicator, true);
     etcd_wait_ms(5100);
@@ -69,7 +69,7 @@ ETCD_TEST("3", 0, a_keep_alive_fails_once_the_revocation_is_proposed) {
     assert_received("@3 ID:7", stream);
 }
 
-ETCD_TEST("3", 0, a_deposed_leader_does_not_acknowledge_a_keep_alive) {
+ETCD_TEST("leases", 0, a_deposed_leader_does_not_acknowledge_a_keep_alive) {
     put_with_ttl(5);
     solo_replicator_hold(etcd_fixture.solo->replicator, true);
     struct local_call *stream = etcd_start("Lease/LeaseKeepAlive", "ID:7");
@@ -78,7 +78,7 @@ ETCD_TEST("3", 0, a_deposed_leader_does_not_acknowledge_a_keep_alive) {
     assert_received(etcd_error_text(ETCD_NO_LEADER), stream);
 }
 
-ETCD_TEST("3", 0, the_old_deadline_does_not_revoke_a_new_lease_with_the_same_id) {
+ETCD_TEST("leases", 0, the_old_deadline_does_not_revoke_a_new_lease_with_the_same_id) {
     put_with_ttl(2);
     solo_replicator_hold(etcd_fixture.solo->replicator, true);
     etcd_start("Lease/LeaseRevoke", "ID:7");
@@ -89,21 +89,21 @@ ETCD_TEST("3", 0, the_old_deadline_does_not_revoke_a_new_lease_with_the_same_id)
     assert_expires_between(9900, 10100);
 }
 
-ETCD_TEST("3", 0, a_new_leader_restarts_the_countdown) {
+ETCD_TEST("leases", 0, a_new_leader_restarts_the_countdown) {
     put_with_ttl(5);
     etcd_wait_ms(4000);
     etcd_change_leader(false);
     assert_expires_between(4900, 5100);
 }
 
-ETCD_TEST("3", 0, a_new_leader_continues_a_long_lease_from_its_checkpoint) {
+ETCD_TEST("leases", 0, a_new_leader_continues_a_long_lease_from_its_checkpoint) {
     put_with_ttl(200);
     etcd_wait_ms(120500);
     etcd_change_leader(false);
     assert_expires_between(79400, 81100);
 }
 
-ETCD_TEST("3.7", 1, a_keep_alive_clears_the_checkpoint) {
+ETCD_TEST("leases.7", 1, a_keep_alive_clears_the_checkpoint) {
     put_with_ttl(200);
     etcd_wait_ms(130000);
     assert_received("@2 ID:7 TTL:200", etcd_start("Lease/LeaseKeepAlive", "ID:7"));
@@ -111,7 +111,7 @@ ETCD_TEST("3.7", 1, a_keep_alive_clears_the_checkpoint) {
     assert_expires_between(199900, 200100);
 }
 
-ETCD_TEST("3.7", 3, a_keep_alive_without_a_checkpoint_writes_nothing) {
+ETCD_TEST("leases.7", 3, a_keep_alive_without_a_checkpoint_writes_nothing) {
     put_with_ttl(5);
     struct counter *writes =
         metrics_counter(etcd_fixture.metrics, "cairn_store_proposals_total", "");
@@ -121,7 +121,7 @@ ETCD_TEST("3.7", 3, a_keep_alive_without_a_checkpoint_writes_nothing) {
     if (writes->value != before) fail_msg("a keep-alive wrote to the store with nothing to change");
 }
 
-ETCD_TEST("3", 0, a_thousand_leases_expire_together) {
+ETCD_TEST("leases", 0, a_thousand_leases_expire_together) {
     for (int id = 1; id <= 1000; id++) {
         etcd_start("Lease/LeaseGrant", "ID:%d TTL:2", id);
         etcd_start("KV/Put", "key:k%d lease:%d", id, id);
@@ -132,7 +132,7 @@ ETCD_TEST("3", 0, a_thousand_leases_expire_together) {
 }
 
 /* The ID -1 is stored last, so the request for it arrives before it is loaded. */
-ETCD_TEST("3", 0, a_new_leader_loads_its_leases_in_portions_and_requests_wait_for_that) {
+ETCD_TEST("leases", 0, a_new_leader_loads_its_leases_in_portions_and_requests_wait_for_that) {
     ETCD_DO("Lease/LeaseGrant", "ID:-1 TTL:20");
     for (int id = 1; id <= 2 * ETCD_LEASES_PER_LOAD + 1; id++) {
         etcd_start("Lease/LeaseGrant", "ID:%d TTL:10", id);

@@ -9,7 +9,7 @@
 
 enum { LEASES = 3, KEYS = 3 };
 
-PROPERTY_TEST("3.5", 1, any_countdown_keeps_its_deadline_and_rounds_towards_safety, 1500) {
+PROPERTY_TEST("leases.5", 1, any_countdown_keeps_its_deadline_and_rounds_towards_safety, 1500) {
     int64_t ttl_s = draw_i64(1, draw_bool() ? ETCD_MAX_TTL_S : 5);
     int64_t checkpoint_s = draw_i64(0, ttl_s);
     uint64_t now_ns = draw_u64(0, INT64_MAX / 2);
@@ -155,7 +155,7 @@ static void close_leases(struct leases *leases) {
     etcd_fixture_close();
 }
 
-PROPERTY_TEST("3.7", 2, any_revocations_and_keep_alives_change_only_what_they_must, 150) {
+PROPERTY_TEST("leases.7", 2, any_revocations_and_keep_alives_change_only_what_they_must, 150) {
     struct leases leases;
     open_leases(&leases);
     for (size_t i = 0; draw_more(i, 25); i++) {
@@ -176,7 +176,7 @@ PROPERTY_TEST("3.7", 2, any_revocations_and_keep_alives_change_only_what_they_mu
     close_leases(&leases);
 }
 
-EXHAUSTIVE_TEST("3.6", 2, a_listed_key_that_does_not_belong_to_its_lease_is_corruption) {
+EXHAUSTIVE_TEST("leases.6", 2, a_listed_key_that_does_not_belong_to_its_lease_is_corruption) {
     struct leases leases;
     open_leases(&leases);
     for (size_t lease = 0; lease < 2; lease++)

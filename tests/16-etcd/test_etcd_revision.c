@@ -46,17 +46,17 @@ static void expect_put(Mvccpb__KeyValue previous, Etcdserverpb__PutRequest put,
     mem_free(actual);
 }
 
-TEST("2.1", 4, the_first_put_creates_version_one) {
+TEST("watches.1", 4, the_first_put_creates_version_one) {
     Etcdserverpb__PutRequest put = new_put();
     put.lease = 8;
     expect_put(absent, put, "a = new (created 9, modified 9, version 1, lease 8)");
 }
 
-TEST("2.1", 4, a_later_put_without_a_lease_keeps_only_the_create_revision) {
+TEST("watches.1", 4, a_later_put_without_a_lease_keeps_only_the_create_revision) {
     expect_put(existing_key(), new_put(), "a = new (created 2, modified 9, version 4, lease 0)");
 }
 
-TEST("2.1", 0, ignore_lease_and_ignore_value_keep_the_previous_lease_and_value) {
+TEST("watches.1", 0, ignore_lease_and_ignore_value_keep_the_previous_lease_and_value) {
     Etcdserverpb__PutRequest put = new_put();
     put.ignore_lease = true;
     expect_put(existing_key(), put, "a = new (created 2, modified 9, version 4, lease 7)");
@@ -77,7 +77,7 @@ static void expect_read(int requested, enum etcd_error expected) {
                  requested, outcome(actual), outcome(expected));
 }
 
-TEST("2.2", 5, only_revisions_from_the_compacted_to_the_current_one_are_readable) {
+TEST("watches.2", 5, only_revisions_from_the_compacted_to_the_current_one_are_readable) {
     expect_read(1, ETCD_COMPACTED);
     expect_read(3, ETCD_COMPACTED);
     expect_read(4, ETCD_OK);
@@ -85,7 +85,7 @@ TEST("2.2", 5, only_revisions_from_the_compacted_to_the_current_one_are_readable
     expect_read(10, ETCD_FUTURE_REVISION);
 }
 
-TEST("2.2", 0, a_read_without_a_revision_is_always_served) {
+TEST("watches.2", 0, a_read_without_a_revision_is_always_served) {
     expect_read(0, ETCD_OK);
     expect_read(-1, ETCD_OK);
 }
@@ -115,12 +115,12 @@ static void expect_comparisons(Mvccpb__KeyValue kv) {
     }
 }
 
-TEST("2.3", 0, all_four_operators_compare_the_key_with_the_operand) {
+TEST("watches.3", 0, all_four_operators_compare_the_key_with_the_operand) {
     expect_comparisons(existing_key());
     expect_comparisons(absent);
 }
 
-TEST("2.3", 0, only_an_existing_key_has_a_value_to_compare) {
+TEST("watches.3", 0, only_an_existing_key_has_a_value_to_compare) {
     Mvccpb__KeyValue kv = existing_key();
     Etcdserverpb__Compare compare = ETCDSERVERPB__COMPARE__INIT;
     compare.target = ETCDSERVERPB__COMPARE__COMPARE_TARGET__VALUE;
@@ -142,13 +142,13 @@ static void expect_start(int requested, int expected) {
                  requested, cursor.next_revision, expected);
 }
 
-TEST("2.4", 0, a_watch_starts_at_the_requested_revision_or_with_the_next_change) {
+TEST("watches.4", 0, a_watch_starts_at_the_requested_revision_or_with_the_next_change) {
     expect_start(0, 10);
     expect_start(4, 4);
     expect_start(12, 12);
 }
 
-TEST("2.4", 5, a_watch_cannot_start_in_compacted_history) {
+TEST("watches.4", 5, a_watch_cannot_start_in_compacted_history) {
     struct etcd_cursor cursor = {0};
     if (etcd_cursor_start(&cursor, 3, 9, 4))
         fail_msg("a watch from revision 3 is accepted after a compaction at 4: it misses events");
@@ -165,7 +165,7 @@ static bool wants(struct etcd_cursor cursor, const char *key, int revision, bool
     return etcd_cursor_wants(&cursor, &event);
 }
 
-TEST("2.5", 1, overlapping_pages_neither_repeat_nor_lose_an_event) {
+TEST("watches.5", 1, overlapping_pages_neither_repeat_nor_lose_an_event) {
     struct etcd_cursor cursor = {.next_revision = 5};
     if (wants(cursor, "b", 4, false)) fail_msg("a watcher that needs 5 next receives 4 twice");
     for (int revision = 5; revision <= 6; revision++)
@@ -173,7 +173,7 @@ TEST("2.5", 1, overlapping_pages_neither_repeat_nor_lose_an_event) {
             fail_msg("a watcher that needs 5 next misses revision %d", revision);
 }
 
-TEST("2.5", 0, a_watcher_receives_only_the_keys_and_event_types_that_it_asked_for) {
+TEST("watches.5", 0, a_watcher_receives_only_the_keys_and_event_types_that_it_asked_for) {
     struct etcd_cursor no_puts = {.skips_puts = true}, no_deletes = {.skips_deletes = true};
     if (wants(no_deletes, "c", 5, false)) fail_msg("a watcher of [a, c) receives a put of c");
     if (wants(no_puts, "b", 5, false) || !wants(no_puts, "b", 5, true))
@@ -191,14 +191,14 @@ static void expect_advance(int page_end, int expected) {
                  page_end, cursor.next_revision, expected);
 }
 
-TEST("2.6", 1, a_cursor_moves_past_the_page_that_was_sent) {
+TEST("watches.6", 1, a_cursor_moves_past_the_page_that_was_sent) {
     expect_advance(5, 6);
     expect_advance(8, 9);
 }
 
-TEST("2.6", 2, an_older_page_does_not_move_a_cursor_back) { expect_advance(2, 5); }
+TEST("watches.6", 2, an_older_page_does_not_move_a_cursor_back) { expect_advance(2, 5); }
 
-TEST("2.7", 1, a_watcher_joins_the_feed_only_when_no_gap_is_left) {
+TEST("watches.7", 1, a_watcher_joins_the_feed_only_when_no_gap_is_left) {
     struct etcd_cursor cursor = {.next_revision = 5};
     for (int feed = 3; feed <= 6; feed++)
         if (etcd_cursor_can_follow(&cursor, feed) != (feed < 5))
@@ -206,7 +206,7 @@ TEST("2.7", 1, a_watcher_joins_the_feed_only_when_no_gap_is_left) {
                      feed < 5 ? "refuses to join" : "loses events by joining", feed + 1);
 }
 
-TEST("2.8", 3, progress_is_reported_only_where_the_client_can_resume) {
+TEST("watches.8", 3, progress_is_reported_only_where_the_client_can_resume) {
     struct etcd_cursor cursor = {.next_revision = 5};
     for (int revision = 3; revision <= 6; revision++)
         if (etcd_cursor_is_at(&cursor, revision) != (revision == 4))
@@ -214,7 +214,7 @@ TEST("2.8", 3, progress_is_reported_only_where_the_client_can_resume) {
                      revision == 4 ? "may" : "must not", revision);
 }
 
-TEST("2.7", 1, the_worked_trace_of_lesson_2_holds) {
+TEST("watches.7", 1, the_worked_trace_of_the_watches_lesson_holds) {
     static const struct {
         int first, last, first_sent, next_revision;
         bool can_follow;

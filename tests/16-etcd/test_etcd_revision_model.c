@@ -30,7 +30,7 @@ static Mvccpb__KeyValue draw_key(const char *name) {
     return kv;
 }
 
-PROPERTY_TEST("2.1", 4, any_put_sets_all_six_fields_of_the_key, 500) {
+PROPERTY_TEST("watches.1", 4, any_put_sets_all_six_fields_of_the_key, 500) {
     Mvccpb__KeyValue previous = draw_key("previous");
     Etcdserverpb__PutRequest put = ETCDSERVERPB__PUT_REQUEST__INIT;
     bool existed = previous.version > 0;
@@ -60,7 +60,7 @@ static const char *name_of(enum etcd_error error) {
     return error == ETCD_OK ? "OK" : etcd_error_text(error);
 }
 
-PROPERTY_TEST("2.2", 5, any_read_is_served_unless_it_is_compacted_or_in_the_future, 1000) {
+PROPERTY_TEST("watches.2", 5, any_read_is_served_unless_it_is_compacted_or_in_the_future, 1000) {
     int64_t current = draw_revision(1, REVISION_MAX), compacted = draw_revision(0, current);
     int64_t requested = draw_chance(10) ? draw_i64(INT64_MIN, 0) : draw_revision(0, INT64_MAX);
     int64_t read = requested > 0 ? requested : current;
@@ -74,7 +74,7 @@ PROPERTY_TEST("2.2", 5, any_read_is_served_unless_it_is_compacted_or_in_the_futu
                  name_of(expected));
 }
 
-PROPERTY_TEST("2.3", 0, any_comparison_of_any_field_has_its_usual_meaning, 2000) {
+PROPERTY_TEST("watches.3", 0, any_comparison_of_any_field_has_its_usual_meaning, 2000) {
     /* Both lists are in the order of their enums. */
     static const char *const targets[] = {"version", "create_revision", "mod_revision", "value",
                                           "lease"};
@@ -127,7 +127,7 @@ static void expect_same_watch(const struct etcd_cursor *before, const struct etc
     assert_model(1, before->skips_deletes, cursor->skips_deletes);
 }
 
-PROPERTY_TEST("2.4", 5, any_watch_starts_where_it_asked_and_keeps_its_filters, 1000) {
+PROPERTY_TEST("watches.4", 5, any_watch_starts_where_it_asked_and_keeps_its_filters, 1000) {
     struct etcd_cursor before = draw_cursor(), cursor = before;
     int64_t current = draw_revision(1, REVISION_MAX), compacted = draw_revision(0, current);
     int64_t requested = draw_revision(0, INT64_MAX),
@@ -139,7 +139,7 @@ PROPERTY_TEST("2.4", 5, any_watch_starts_where_it_asked_and_keeps_its_filters, 1
     expect_same_watch(&before, &cursor);
 }
 
-PROPERTY_TEST("2.5", 1, any_event_is_wanted_exactly_if_it_matches_and_is_new, 1500) {
+PROPERTY_TEST("watches.5", 1, any_event_is_wanted_exactly_if_it_matches_and_is_new, 1500) {
     static const char *const keys[] = {"b", "a", "ba", "c", "d", "e"};
     struct etcd_cursor cursor = draw_cursor();
     Mvccpb__KeyValue kv = MVCCPB__KEY_VALUE__INIT;
@@ -160,7 +160,7 @@ PROPERTY_TEST("2.5", 1, any_event_is_wanted_exactly_if_it_matches_and_is_new, 15
                  etcd_cursor_wants(&cursor, &event));
 }
 
-PROPERTY_TEST("2.8", 2, any_page_moves_a_cursor_forward_to_where_it_can_resume, 1000) {
+PROPERTY_TEST("watches.8", 2, any_page_moves_a_cursor_forward_to_where_it_can_resume, 1000) {
     struct etcd_cursor before = draw_cursor(), cursor = before;
     int64_t received = cursor.next_revision - 1, revision = draw_revision(0, REVISION_MAX);
     note("revision = %" PRId64, revision);

@@ -9,7 +9,7 @@ static struct local_call *open_watch(const char *options) {
     return watch;
 }
 
-ETCD_TEST("2", 0, a_watch_from_now_sees_only_later_changes_to_its_keys) {
+ETCD_TEST("watches", 0, a_watch_from_now_sees_only_later_changes_to_its_keys) {
     ETCD_DO("KV/Put", "key:a value:x");
     struct local_call *watch = open_watch("key:a prev_kv:1");
     ETCD_DO("KV/Put", "key:ab");
@@ -20,7 +20,7 @@ ETCD_TEST("2", 0, a_watch_from_now_sees_only_later_changes_to_its_keys) {
     assert_received("@5 events{type:DELETE a=(0,5,0) prev_kv:a=y(2,4,2)}", watch);
 }
 
-ETCD_TEST("2", 0, a_watch_from_the_past_replays_history_and_then_follows) {
+ETCD_TEST("watches", 0, a_watch_from_the_past_replays_history_and_then_follows) {
     ETCD_DO("KV/Put", "key:a");
     ETCD_DO("KV/Txn", "success{request_put{key:c}} success{request_put{key:b}}");
     struct local_call *watch = open_watch("key:a range_end:~ start_revision:3");
@@ -29,7 +29,7 @@ ETCD_TEST("2", 0, a_watch_from_the_past_replays_history_and_then_follows) {
     assert_received("@4 events{a=(2,4,2)}", watch);
 }
 
-ETCD_TEST("2", 0, a_watch_from_the_future_gets_neither_events_nor_progress_before_it) {
+ETCD_TEST("watches", 0, a_watch_from_the_future_gets_neither_events_nor_progress_before_it) {
     struct local_call *watch = open_watch("key:a start_revision:5");
     etcd_send(watch, "progress_request{}");
     for (int i = 0; i < 2; i++) {
@@ -42,7 +42,7 @@ ETCD_TEST("2", 0, a_watch_from_the_future_gets_neither_events_nor_progress_befor
     assert_received("@5 events{a=(2,5,4)}", watch);
 }
 
-ETCD_TEST("2", 0, filters_drop_puts_or_deletions) {
+ETCD_TEST("watches", 0, filters_drop_puts_or_deletions) {
     struct local_call *deletions = open_watch("key:a filters:NOPUT");
     struct local_call *updates = open_watch("key:a filters:NODELETE");
     etcd_start("KV/Put", "key:a");
@@ -51,7 +51,7 @@ ETCD_TEST("2", 0, filters_drop_puts_or_deletions) {
     assert_received("@3 events{a=(2,2,1)}", updates);
 }
 
-ETCD_TEST("2", 0, watchers_of_a_stream_are_created_and_cancelled_in_order) {
+ETCD_TEST("watches", 0, watchers_of_a_stream_are_created_and_cancelled_in_order) {
     struct local_call *watch = open_watch("key:a watch_id:1");
     etcd_send(watch, "create_request{key:b}");
     etcd_send(watch, "create_request{key:a}");
@@ -66,7 +66,7 @@ ETCD_TEST("2", 0, watchers_of_a_stream_are_created_and_cancelled_in_order) {
     assert_received("@2 watch_id:2 events{a=(2,2,1)}", watch);
 }
 
-ETCD_TEST("2", 0, a_watch_can_start_at_the_compacted_revision_but_not_below) {
+ETCD_TEST("watches", 0, a_watch_can_start_at_the_compacted_revision_but_not_below) {
     ETCD_DO("KV/Put", "key:a");
     ETCD_DO("KV/DeleteRange", "key:a");
     ETCD_DO("KV/Compact", "revision:3");
@@ -76,7 +76,7 @@ ETCD_TEST("2", 0, a_watch_can_start_at_the_compacted_revision_but_not_below) {
                     open_watch("key:a start_revision:3 prev_kv:1"));
 }
 
-ETCD_TEST("2", 0, a_compaction_in_the_same_batch_does_not_cancel_a_synced_watcher) {
+ETCD_TEST("watches", 0, a_compaction_in_the_same_batch_does_not_cancel_a_synced_watcher) {
     struct local_call *watch = open_watch("key:a");
     etcd_start("KV/Put", "key:a");
     etcd_start("KV/Put", "key:a");
@@ -96,7 +96,7 @@ static void assert_revisions(struct local_call *watch, int64_t first, int64_t la
     assert_int_equal(last + 1, next_revision);
 }
 
-ETCD_TEST("2", 0, a_stalled_watcher_delays_nobody_and_misses_nothing) {
+ETCD_TEST("watches", 0, a_stalled_watcher_delays_nobody_and_misses_nothing) {
     struct local_call *stalled = open_watch("key:a"), *reading = open_watch("key:a");
     local_call_stall(stalled, true);
     for (int i = 0; i < 4000; i++)
@@ -110,7 +110,7 @@ ETCD_TEST("2", 0, a_stalled_watcher_delays_nobody_and_misses_nothing) {
     assert_revisions(stalled, 2, 4011);
 }
 
-ETCD_TEST("2", 0, a_stalled_watcher_that_is_overtaken_by_compaction_is_cancelled) {
+ETCD_TEST("watches", 0, a_stalled_watcher_that_is_overtaken_by_compaction_is_cancelled) {
     struct local_call *watch = open_watch("key:a");
     local_call_stall(watch, true);
     ETCD_DO("KV/Put", "key:a");
@@ -120,7 +120,7 @@ ETCD_TEST("2", 0, a_stalled_watcher_that_is_overtaken_by_compaction_is_cancelled
     assert_received("@3 canceled:1 compact_revision:3", watch);
 }
 
-ETCD_TEST("2", 0, an_idle_watcher_is_notified_of_progress_if_it_asked) {
+ETCD_TEST("watches", 0, an_idle_watcher_is_notified_of_progress_if_it_asked) {
     struct local_call *asked = open_watch("key:a progress_notify:1"), *other = open_watch("key:a");
     ETCD_DO("KV/Put", "key:b");
     etcd_wait_ms(5100);
@@ -128,7 +128,7 @@ ETCD_TEST("2", 0, an_idle_watcher_is_notified_of_progress_if_it_asked) {
     assert_received("", other);
 }
 
-ETCD_TEST("2", 0, a_watch_survives_a_change_of_leader_unless_it_requires_one) {
+ETCD_TEST("watches", 0, a_watch_survives_a_change_of_leader_unless_it_requires_one) {
     struct local_call *watch = open_watch("key:a"), *strict = open_watch("key:b");
     strict->requires_leader = true;
     solo_replicator_hold(etcd_fixture.solo->replicator, true);
@@ -140,7 +140,7 @@ ETCD_TEST("2", 0, a_watch_survives_a_change_of_leader_unless_it_requires_one) {
     assert_received(etcd_error_text(ETCD_NO_LEADER), strict);
 }
 
-ETCD_TEST("2", 0, a_revision_is_divided_only_if_fragments_were_requested) {
+ETCD_TEST("watches", 0, a_revision_is_divided_only_if_fragments_were_requested) {
     for (int i = 0; i < 3; i++)
         ETCD_DO("KV/Put", "key:k%d value:%s", i, etcd_repeat("x", 700000));
     struct local_call *whole = open_watch("key:k range_end:l prev_kv:1");

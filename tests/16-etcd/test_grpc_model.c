@@ -11,7 +11,7 @@ static void write_prefix(uint8_t *prefix, uint8_t flag, uint64_t length) {
         prefix[i] = (uint8_t)(length % 256);
 }
 
-PROPERTY_TEST("1.1", 0, any_message_is_appended_behind_its_prefix, 200) {
+PROPERTY_TEST("grpc.1", 0, any_message_is_appended_behind_its_prefix, 200) {
     static const uint8_t large[70000] = {1, 2, 3};
     struct slice earlier = draw_slice(6, NULL), message = draw_slice(6, NULL);
     struct buf expected = BUF_INIT, out = BUF_INIT;
@@ -29,7 +29,7 @@ PROPERTY_TEST("1.1", 0, any_message_is_appended_behind_its_prefix, 200) {
     buf_deinit(&out);
 }
 
-PROPERTY_TEST("1.2", 2, any_input_is_read_awaited_or_refused_by_its_prefix, 3000) {
+PROPERTY_TEST("grpc.2", 2, any_input_is_read_awaited_or_refused_by_its_prefix, 3000) {
     uint8_t bytes[300] = {0}, flag = draw_chance(25) ? (uint8_t)draw_u64(0, UINT8_MAX) : 0;
     uint64_t length = draw_u64(0, draw_bool() ? UINT32_MAX : 280);
     size_t max_bytes = draw_u64(0, SIZE_MAX), arrived = draw_u64(0, sizeof(bytes));
@@ -57,7 +57,7 @@ PROPERTY_TEST("1.2", 2, any_input_is_read_awaited_or_refused_by_its_prefix, 3000
     mem_free((void *)input.data);
 }
 
-PROPERTY_TEST("1.3", 3, any_text_is_a_timeout_exactly_if_it_has_digits_and_a_unit, 3000) {
+PROPERTY_TEST("grpc.3", 3, any_text_is_a_timeout_exactly_if_it_has_digits_and_a_unit, 3000) {
     static const char units[] = "numSMH";
     static const uint64_t units_ns[] = {1, 1000, 1000000, 1000000000, 60000000000, 3600000000000};
     struct buf text = BUF_INIT;

@@ -6,7 +6,7 @@
 #include "harness.h"
 #include "mem.h"
 
-TEST("1.1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
+TEST("grpc.1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
     static const uint8_t large[0x010203];
     struct buf out = BUF_INIT;
     grpc_frame_write(&out, SLICE_LITERAL("stone"));
@@ -18,7 +18,7 @@ TEST("1.1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
     buf_deinit(&out);
 }
 
-TEST("1.2", 1, a_message_is_read_only_when_it_is_complete) {
+TEST("grpc.2", 1, a_message_is_read_only_when_it_is_complete) {
     struct slice input = SLICE_LITERAL("\0\0\0\0\5stone\0\0\0\0\0"), message;
     for (size_t len = 0; len < 10; len++)
         if (grpc_frame_read(slice_of(input.data, len), 5, &message) != STATUS_WOULD_BLOCK)
@@ -39,14 +39,14 @@ static void expect_refusal(const char *prefix, const char *what, enum status exp
                  status_name(status), status_name(expected));
 }
 
-TEST("1.2", 2, a_message_is_refused_by_its_prefix_alone) {
+TEST("grpc.2", 2, a_message_is_refused_by_its_prefix_alone) {
     expect_refusal("\0\0\0\0\6", "announces 6 bytes", STATUS_TOO_LARGE);
     expect_refusal("\0\xff\xff\xff\xff", "announces 4 GiB", STATUS_TOO_LARGE);
     expect_refusal("\1\0\0\0\1", "announces a compressed message", STATUS_UNSUPPORTED);
     expect_refusal("\2\0\0\0\1", "has the flag 2", STATUS_INVALID);
 }
 
-RANDOM_TEST("1.2", 1, messages_do_not_depend_on_how_the_input_is_divided) {
+RANDOM_TEST("grpc.2", 1, messages_do_not_depend_on_how_the_input_is_divided) {
     for (uint64_t seed = 1; seed <= 200; seed++) {
         struct prng prng;
         prng_seed(&prng, seed);
@@ -75,7 +75,7 @@ RANDOM_TEST("1.2", 1, messages_do_not_depend_on_how_the_input_is_divided) {
     }
 }
 
-TEST("1.2", 1, the_worked_trace_of_lesson_1_holds) {
+TEST("grpc.2", 1, the_worked_trace_of_the_grpc_lesson_holds) {
     const char *bytes = "\0\0\0\0\6\n\1a\22\1x\0\0\0\0\0";
     struct slice message;
     assert_status(STATUS_WOULD_BLOCK, grpc_frame_read(slice_of(bytes, 3), 100, &message));
@@ -99,7 +99,7 @@ static void expect_timeout(const char *text, uint64_t expected_ns) {
                  timeout_of(text), expected_ns);
 }
 
-TEST("1.3", 0, a_timeout_has_one_of_six_units) {
+TEST("grpc.3", 0, a_timeout_has_one_of_six_units) {
     expect_timeout("0n", 0);
     expect_timeout("99999999n", 99999999);
     expect_timeout("010u", 10 * NS_PER_US);
@@ -109,7 +109,7 @@ TEST("1.3", 0, a_timeout_has_one_of_six_units) {
     expect_timeout("1H", 3600 * NS_PER_S);
 }
 
-TEST("1.3", 0, a_malformed_timeout_is_refused) {
+TEST("grpc.3", 0, a_malformed_timeout_is_refused) {
     static const char *const texts[] = {"",    "S",   "5",    "55",  "5s",        "-5S",
                                         "+5S", " 5S", "1.5S", "5Sm", "123456789n"};
     uint64_t ns;
@@ -118,7 +118,7 @@ TEST("1.3", 0, a_malformed_timeout_is_refused) {
             fail_msg("timeout \"%s\" was accepted", texts[i]);
 }
 
-TEST("1.3", 3, a_timeout_is_never_shortened) {
+TEST("grpc.3", 3, a_timeout_is_never_shortened) {
     expect_timeout("5124095H", 3600 * NS_PER_S * 5124095);
     expect_timeout("5124096H", UINT64_MAX);
     expect_timeout("99999999H", UINT64_MAX);

@@ -7,12 +7,12 @@
 static const struct closing_read read_at_20 = {
     {.leads = true, .term = 3, .span_changes = 5, .closed = 10}, 20};
 
-TEST("2.1", 0, an_undisturbed_read_is_published) {
+TEST("closed-timestamps.1", 0, an_undisturbed_read_is_published) {
     if (!closing_may_publish(&read_at_20, &read_at_20.view))
         fail_msg("nothing has changed since the read at 20, but it is not published");
 }
 
-TEST("2.1", 1, a_read_is_not_published_after_a_failover) {
+TEST("closed-timestamps.1", 1, a_read_is_not_published_after_a_failover) {
     struct replica_view deposed = read_at_20.view, elected_again = read_at_20.view;
     deposed.leads = false;
     elected_again.term = 5;
@@ -21,14 +21,14 @@ TEST("2.1", 1, a_read_is_not_published_after_a_failover) {
         fail_msg("a read of term 3 is published in term 5");
 }
 
-TEST("2.1", 1, a_read_is_not_published_for_another_span) {
+TEST("closed-timestamps.1", 1, a_read_is_not_published_for_another_span) {
     struct replica_view now = read_at_20.view;
     now.span_changes++;
     if (closing_may_publish(&read_at_20, &now))
         fail_msg("the read is published although the range was split or merged since");
 }
 
-TEST("2.1", 2, only_a_later_timestamp_is_published) {
+TEST("closed-timestamps.1", 2, only_a_later_timestamp_is_published) {
     struct replica_view now = read_at_20.view;
     for (now.closed = 20; now.closed <= 21; now.closed++)
         if (closing_may_publish(&read_at_20, &now))
@@ -44,7 +44,7 @@ static void expect_action(enum closing_action expected, struct closing_schedule 
                  leads ? "leader" : "follower", verbs[expected], verbs[action]);
 }
 
-TEST("2.2", 3, rounds_are_a_second_apart_even_after_a_delay) {
+TEST("closed-timestamps.2", 3, rounds_are_a_second_apart_even_after_a_delay) {
     struct closing_schedule schedule = {0};
     closing_note_demand(&schedule, 0);
     expect_action(CLOSING_BEGIN, &schedule, true, 0);
@@ -54,7 +54,7 @@ TEST("2.2", 3, rounds_are_a_second_apart_even_after_a_delay) {
     expect_action(CLOSING_WAIT, &schedule, true, 8499);
 }
 
-TEST("2.2", 3, closing_stops_without_leadership_or_demand) {
+TEST("closed-timestamps.2", 3, closing_stops_without_leadership_or_demand) {
     struct closing_schedule schedule = {0};
     closing_note_demand(&schedule, 0);
     expect_action(CLOSING_BEGIN, &schedule, true, 59999);
@@ -90,13 +90,13 @@ static void expect_nearest(uint64_t expected, uint64_t a, uint64_t b, uint64_t c
     node_directory_deinit(&directory);
 }
 
-TEST("2.3", 4, the_nearest_member_is_chosen) {
+TEST("closed-timestamps.3", 4, the_nearest_member_is_chosen) {
     expect_nearest(1, 2, 1, 3);
     expect_nearest(2, 4, 3, 2);
     expect_nearest(3, 3, 4, 5);
 }
 
-TEST("2.3", 4, suspected_unknown_and_remote_members_are_not_chosen) {
+TEST("closed-timestamps.3", 4, suspected_unknown_and_remote_members_are_not_chosen) {
     expect_nearest(4, 6, 7, 4);
     expect_nearest(0, 5, 6, 7);
 }

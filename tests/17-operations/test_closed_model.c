@@ -14,7 +14,8 @@ static void note_view(const char *name, struct replica_view view) {
          name, view.leads, view.term, view.span_changes, view.closed);
 }
 
-PROPERTY_TEST("2.1", 1, any_read_is_published_exactly_if_it_is_undisturbed_and_new, 1500) {
+PROPERTY_TEST("closed-timestamps.1", 1, any_read_is_published_exactly_if_it_is_undisturbed_and_new,
+              1500) {
     struct closing_read read = {.view = {.leads = true, .term = draw_u64(1, UINT64_MAX)}};
     read.view.span_changes = draw_u64(0, UINT64_MAX);
     hlc_timestamp latest = draw_bool() ? HLC_MAX : 4;
@@ -40,7 +41,7 @@ static uint64_t draw_time(uint64_t now_ns, uint64_t moment_ns, uint64_t step_ns)
     return now_ns + draw_u64(0, step_ns);
 }
 
-PROPERTY_TEST("2.2", 3, any_polling_begins_rounds_as_often_as_allowed, 500) {
+PROPERTY_TEST("closed-timestamps.2", 3, any_polling_begins_rounds_as_often_as_allowed, 500) {
     static const char *const actions[] = {"CLOSING_STOP", "CLOSING_WAIT", "CLOSING_BEGIN"};
     struct closing_schedule schedule = {0};
     uint64_t now_ns = draw_u64(0, INT64_MAX / 2), demand_end_ns = 0, due_ns = 0;
@@ -63,7 +64,7 @@ PROPERTY_TEST("2.2", 3, any_polling_begins_rounds_as_often_as_allowed, 500) {
     }
 }
 
-PROPERTY_TEST("2.3", 4, among_any_members_a_nearest_live_one_is_chosen, 1500) {
+PROPERTY_TEST("closed-timestamps.3", 4, among_any_members_a_nearest_live_one_is_chosen, 1500) {
     static const struct locality places[] = {
         {"eu", "a", "x"}, {"eu", "a", "y"}, {"eu", "b", "x"}, {"us", "a", "x"}};
     static const char *const distances[] = {"on its host", "in its zone", "in its region",

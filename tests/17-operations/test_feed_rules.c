@@ -9,7 +9,7 @@ static void expect_cut(unsigned change, unsigned expected, const char *reason) {
                  expected, actual, reason);
 }
 
-TEST("1.3", 3, a_schema_change_gets_an_interval_of_its_own) {
+TEST("backups.3", 3, a_schema_change_gets_an_interval_of_its_own) {
     expect_cut(10, 20, "the change belongs to the previous interval");
     expect_cut(25, 20, "the change belongs to a later interval");
     expect_cut(12, 11, "earlier rows need the old descriptor");
@@ -25,7 +25,7 @@ static void expect_reset(bool expected, const struct sql_table *before,
                           : "changes no visible row, so it needs no reset");
 }
 
-TEST("1.4", 0, rows_are_sent_again_only_if_they_look_different) {
+TEST("backups.4", 0, rows_are_sent_again_only_if_they_look_different) {
     struct sql_table_column columns[] = {{.id = 1, .name = "id"}, {.id = 2, .name = "v"}};
     struct sql_table_column renamed = {.id = 1, .name = "number"};
     struct sql_table table = {.object.id = 101, .columns = columns, .column_count = 1},
@@ -64,13 +64,13 @@ static void expect_acknowledge(unsigned resolved, unsigned held, unsigned expiry
                  scan_pending ? "pending" : "complete");
 }
 
-TEST("1.5", 4, an_acknowledgement_advances_and_renews_the_hold) {
+TEST("backups.5", 4, an_acknowledgement_advances_and_renews_the_hold) {
     expect_acknowledge(30, 30, 150, false);
     expect_acknowledge(50, 50, 150, false);
     expect_acknowledge(10, 10, 150, false);
 }
 
-TEST("1.5", 4, the_hold_moves_neither_back_nor_into_the_future) {
+TEST("backups.5", 4, the_hold_moves_neither_back_nor_into_the_future) {
     expect_acknowledge(9, 10, 150, true);
     expect_acknowledge(51, 10, 110, true);
 }

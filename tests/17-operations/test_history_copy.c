@@ -42,7 +42,7 @@ static void fill(struct history_copy *copy) {
     expect_extend(copy, 10, 20, true, 20);
 }
 
-TEST("1.1", 1, intervals_may_overlap_or_repeat_but_not_leave_a_gap) {
+TEST("backups.1", 1, intervals_may_overlap_or_repeat_but_not_leave_a_gap) {
     struct history_copy copy;
     fill(&copy);
     expect_extend(&copy, 21, 30, false, 20);
@@ -51,7 +51,7 @@ TEST("1.1", 1, intervals_may_overlap_or_repeat_but_not_leave_a_gap) {
     history_copy_deinit(&copy);
 }
 
-TEST("1.2", 2, a_read_sees_the_newest_version_up_to_its_timestamp) {
+TEST("backups.2", 2, a_read_sees_the_newest_version_up_to_its_timestamp) {
     struct history_copy copy;
     fill(&copy);
     expect_read(&copy, "alice", 10, "100", "that is her value in the snapshot at 10");
@@ -63,7 +63,7 @@ TEST("1.2", 2, a_read_sees_the_newest_version_up_to_its_timestamp) {
     history_copy_deinit(&copy);
 }
 
-TEST("1.2", 2, a_version_that_is_delivered_again_changes_nothing) {
+TEST("backups.2", 2, a_version_that_is_delivered_again_changes_nothing) {
     struct history_copy copy;
     fill(&copy);
     add(&copy, "alice", 10, "100");
@@ -72,7 +72,7 @@ TEST("1.2", 2, a_version_that_is_delivered_again_changes_nothing) {
     history_copy_deinit(&copy);
 }
 
-TEST("1.2", 2, a_read_outside_the_covered_period_is_refused) {
+TEST("backups.2", 2, a_read_outside_the_covered_period_is_refused) {
     struct history_copy copy;
     fill(&copy);
     add(&copy, "bob", 21, "5");
@@ -86,7 +86,7 @@ static void expect_reads(struct history_copy *copy, const char *at_15, const cha
     expect_read(copy, "alice", 20, at_20, "see the lesson's worked trace");
 }
 
-TEST("1.2", 2, the_worked_trace_of_lesson_1_holds) {
+TEST("backups.2", 2, the_worked_trace_of_the_backups_lesson_holds) {
     struct history_copy copy;
     history_copy_init(&copy, 10);
     add(&copy, "alice", 10, "100");

@@ -34,7 +34,7 @@ static void extend(struct history_copy *copy, struct period *covered, hlc_timest
     assert_model(2, count, copy->count);
 }
 
-PROPERTY_TEST("1.1", 1, any_intervals_leave_an_unbroken_period_that_only_grows, 500) {
+PROPERTY_TEST("backups.1", 1, any_intervals_leave_an_unbroken_period_that_only_grows, 500) {
     struct history_copy copy;
     struct period covered = start_copy(&copy);
     for (size_t i = 0; draw_more(i, 6); i++)
@@ -70,7 +70,7 @@ static void check_read(const struct history_copy *copy, const struct history_ver
     if (expected == STATUS_OK) assert_slice_equal(held->value, value);
 }
 
-PROPERTY_TEST("1.2", 2, any_read_returns_what_the_source_held_then, 1500) {
+PROPERTY_TEST("backups.2", 2, any_read_returns_what_the_source_held_then, 1500) {
     struct history_copy copy;
     struct history_version source[VERSIONS_MAX];
     struct period covered = start_copy(&copy);
@@ -93,7 +93,7 @@ PROPERTY_TEST("1.2", 2, any_read_returns_what_the_source_held_then, 1500) {
     history_copy_deinit(&copy);
 }
 
-PROPERTY_TEST("1.3", 3, any_interval_is_cut_as_little_as_a_schema_change_requires, 1000) {
+PROPERTY_TEST("backups.3", 3, any_interval_is_cut_as_little_as_a_schema_change_requires, 1000) {
     hlc_timestamp latest = draw_latest(), after = draw_u64(0, latest - 1);
     hlc_timestamp upto = draw_u64(after + 1, latest);
     hlc_timestamp change = draw_u64(0, latest), end = upto;
@@ -134,7 +134,8 @@ static const char *describe(struct arena *arena, const char *name, const struct 
     return seen;
 }
 
-PROPERTY_TEST("1.4", 0, any_schema_change_needs_a_reset_exactly_if_the_rows_look_different, 500) {
+PROPERTY_TEST("backups.4", 0, any_schema_change_needs_a_reset_exactly_if_the_rows_look_different,
+              500) {
     struct sql_table_column old_columns[COLUMNS], new_columns[COLUMNS];
     struct sql_table before = {.object.id = 101, .columns = old_columns, .column_count = 2};
     struct arena arena;
@@ -154,7 +155,7 @@ PROPERTY_TEST("1.4", 0, any_schema_change_needs_a_reset_exactly_if_the_rows_look
     arena_deinit(&arena);
 }
 
-PROPERTY_TEST("1.5", 4, any_acknowledgements_move_the_hold_only_forward, 500) {
+PROPERTY_TEST("backups.5", 4, any_acknowledgements_move_the_hold_only_forward, 500) {
     hlc_timestamp latest = draw_latest(), most = latest / 2 + 1; /* now + ttl must fit */
     struct feed_progress model = {.held = draw_u64(1, most)};
     model.ttl = draw_u64(1, most - 1);

@@ -16,7 +16,7 @@ static void expect_counts(const struct latency_histogram *expected,
                      (long long)expected->at_most[i]);
 }
 
-TEST("4.1", 1, a_window_sums_the_increases_of_all_nodes) {
+TEST("tracing.1", 1, a_window_sums_the_increases_of_all_nodes) {
     struct latency_histogram *window = COUNTS(0);
     latency_add_increase(window, COUNTS(5, 6, 7, 8), COUNTS(5, 8, 10, 12));
     expect_counts(COUNTS(0, 2, 3, 4), window, "after the first node");
@@ -24,7 +24,7 @@ TEST("4.1", 1, a_window_sums_the_increases_of_all_nodes) {
     expect_counts(COUNTS(1, 3, 4, 5), window, "after the second node");
 }
 
-TEST("4.1", 1, a_restart_resets_every_bucket) {
+TEST("tracing.1", 1, a_restart_resets_every_bucket) {
     struct latency_histogram *window = COUNTS(0);
     latency_add_increase(window, COUNTS(1, 8, 8, 8), COUNTS(2, 3, 9, 9));
     expect_counts(COUNTS(2, 3, 9, 9), window, "after a restart that lowered only one count");
@@ -39,7 +39,7 @@ static void expect_quantile(double expected, const struct latency_histogram *his
         fail_msg("the rank is %s, so the %g-quantile is %g, not %g", rank, q, expected, quantile);
 }
 
-TEST("4.2", 2, a_quantile_is_interpolated_within_its_bucket) {
+TEST("tracing.2", 2, a_quantile_is_interpolated_within_its_bucket) {
     expect_quantile(5, COUNTS(50, 80, 100, 100), 0.25, "halfway through the first bucket");
     expect_quantile(30, COUNTS(50, 80, 100, 100), 0.9, "halfway through the bucket from 20 to 40");
     expect_quantile(15, COUNTS(0, 1, 1, 1), 0.5, "half of the only request");
@@ -47,7 +47,7 @@ TEST("4.2", 2, a_quantile_is_interpolated_within_its_bucket) {
     expect_quantile(20, COUNTS(4, 8, 8, 8), 1, "that of the last request");
 }
 
-TEST("4.2", 2, a_quantile_claims_no_more_than_the_buckets_show) {
+TEST("tracing.2", 2, a_quantile_claims_no_more_than_the_buckets_show) {
     expect_quantile(40, COUNTS(50, 50, 50, 100), 0.99, "in the bucket without a bound");
     if (!isnan(latency_quantile(COUNTS(0), 0.5)))
         fail_msg("a window without requests has a median");
@@ -58,7 +58,7 @@ static void adopt(struct latency_span *parent, struct latency_span *child) {
     parent->first_child = child;
 }
 
-TEST("4.3", 4, the_last_child_is_the_one_that_ends_last) {
+TEST("tracing.3", 4, the_last_child_is_the_one_that_ends_last) {
     struct latency_span root = SPAN(0, 100), early = SPAN(5, 20), slow = SPAN(10, 90),
                         late = SPAN(30, 40);
     adopt(&root, &early);
@@ -78,7 +78,7 @@ static void expect_charge(uint64_t expected_ns, const struct latency_span *span,
                  (long long)span->charged_ns, (int)expected_ns);
 }
 
-TEST("4.4", 4, parallel_calls_are_charged_to_the_slower_one) {
+TEST("tracing.4", 4, parallel_calls_are_charged_to_the_slower_one) {
     struct latency_span root = SPAN(0, 100), read = SPAN(5, 20), fast = SPAN(30, 60),
                         slow = SPAN(35, 90), fsync = SPAN(40, 80);
     adopt(&root, &fast);
@@ -93,7 +93,7 @@ TEST("4.4", 4, parallel_calls_are_charged_to_the_slower_one) {
     expect_charge(25, &root, "the statement");
 }
 
-TEST("4.4", 3, a_child_is_charged_only_within_its_parent) {
+TEST("tracing.4", 3, a_child_is_charged_only_within_its_parent) {
     struct latency_span root = SPAN(50, 100), skewed = SPAN(40, 60), fsync = SPAN(90, 500);
     adopt(&root, &skewed);
     adopt(&root, &fsync);

@@ -36,7 +36,7 @@ static void note_counts(const char *name, const struct latency_histogram *histog
     buf_deinit(&text);
 }
 
-PROPERTY_TEST("4.1", 1, any_scrapes_add_exactly_the_new_requests, 600) {
+PROPERTY_TEST("tracing.1", 1, any_scrapes_add_exactly_the_new_requests, 600) {
     const struct latency_histogram empty = draw_buckets();
     struct latency_histogram window = empty, before = empty;
     uint64_t most = draw_bool() ? UINT64_MAX / 256 : 3;
@@ -61,7 +61,7 @@ PROPERTY_TEST("4.1", 1, any_scrapes_add_exactly_the_new_requests, 600) {
     }
 }
 
-PROPERTY_TEST("4.2", 2, any_quantile_is_interpolated_in_the_bucket_of_its_rank, 1000) {
+PROPERTY_TEST("tracing.2", 2, any_quantile_is_interpolated_in_the_bucket_of_its_rank, 1000) {
     struct latency_histogram histogram = draw_buckets();
     draw_requests(&histogram, draw_chance(20) ? UINT64_C(1) << 36 : 4);
     double q = (double)(64 - draw_below(64)) / 64; /* so that the rank is exact */
@@ -129,7 +129,7 @@ static size_t last_child(const struct tree *tree, size_t parent, uint64_t time_n
     return last;
 }
 
-PROPERTY_TEST("4.3", 4, of_any_children_that_have_started_one_that_ends_last_is_found, 800) {
+PROPERTY_TEST("tracing.3", 4, of_any_children_that_have_started_one_that_ends_last_is_found, 800) {
     struct tree tree;
     draw_tree(&tree, true);
     uint64_t time_ns = time_of(&tree, draw_below(TICKS + 1));
@@ -155,7 +155,8 @@ static size_t waited_for(const struct tree *tree, size_t span, uint64_t time_ns)
     return runs ? waited_for(tree, child, time_ns) : span;
 }
 
-PROPERTY_TEST("4.4", 3, in_any_trace_each_instant_is_charged_to_the_span_it_waited_for, 1500) {
+PROPERTY_TEST("tracing.4", 3, in_any_trace_each_instant_is_charged_to_the_span_it_waited_for,
+              1500) {
     struct tree tree;
     uint64_t expected_ns[SPANS_MAX] = {0}, sum_ns = 0;
     bool ties = draw_chance(20);

@@ -30,7 +30,7 @@ static struct scram_key derive(const char *password, struct scram_verifier *veri
     return scram_derive(slice_of_string(password), salt, verifier);
 }
 
-TEST("3.1", 1, the_verifier_holds_the_hash_of_the_client_key) {
+TEST("authentication.1", 1, the_verifier_holds_the_hash_of_the_client_key) {
     struct scram_verifier verifier;
     struct scram_key client_key = derive("pencil", &verifier);
     if (scram_equal(client_key, verifier.stored_key))
@@ -41,7 +41,7 @@ TEST("3.1", 1, the_verifier_holds_the_hash_of_the_client_key) {
         fail_msg("other clients derive a different client key from the password \"pencil\"");
 }
 
-TEST("3.1", 0, the_verifier_holds_the_salt_and_the_server_key) {
+TEST("authentication.1", 0, the_verifier_holds_the_salt_and_the_server_key) {
     struct scram_verifier verifier;
     derive("pencil", &verifier);
     if (verifier.salt.len != 16 || verifier.salt.iterations != 4096 ||
@@ -51,14 +51,14 @@ TEST("3.1", 0, the_verifier_holds_the_salt_and_the_server_key) {
         fail_msg("other clients derive a different server key from the password \"pencil\"");
 }
 
-TEST("3.2", 0, the_proof_is_the_one_in_the_standard) {
+TEST("authentication.2", 0, the_proof_is_the_one_in_the_standard) {
     struct scram_verifier verifier;
     if (!key_is(scram_prove(derive("pencil", &verifier), TRANSCRIPT),
                 "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="))
         fail_msg("the proof differs from that of RFC 7677: check which key signs the transcript");
 }
 
-TEST("3.3", 0, only_the_right_password_logs_in) {
+TEST("authentication.3", 0, only_the_right_password_logs_in) {
     struct scram_verifier verifier, other;
     struct scram_key proof = scram_prove(derive("pencil", &verifier), TRANSCRIPT);
     if (!scram_verify(&verifier, TRANSCRIPT, proof)) fail_msg("the right password was refused");
@@ -66,7 +66,7 @@ TEST("3.3", 0, only_the_right_password_logs_in) {
         fail_msg("a wrong password was accepted");
 }
 
-TEST("3.3", 1, a_copy_of_the_verifier_does_not_log_in) {
+TEST("authentication.3", 1, a_copy_of_the_verifier_does_not_log_in) {
     struct scram_verifier verifier;
     derive("pencil", &verifier);
     struct scram_key signature = scram_hmac(verifier.stored_key, TRANSCRIPT);
@@ -76,7 +76,7 @@ TEST("3.3", 1, a_copy_of_the_verifier_does_not_log_in) {
 }
 
 /* So many transcripts also expose a comparison of just one byte. */
-TEST("3.3", 2, a_recorded_proof_does_not_log_in_again) {
+TEST("authentication.3", 2, a_recorded_proof_does_not_log_in_again) {
     struct scram_verifier verifier;
     struct scram_key proof = scram_prove(derive("pencil", &verifier), TRANSCRIPT);
     for (uint32_t nonce = 0; nonce < 4096; nonce++)
@@ -84,7 +84,7 @@ TEST("3.3", 2, a_recorded_proof_does_not_log_in_again) {
             fail_msg("a proof was accepted for another transcript, at attempt %u", nonce + 1);
 }
 
-TEST("3.4", 3, the_signature_is_the_one_in_the_standard) {
+TEST("authentication.4", 3, the_signature_is_the_one_in_the_standard) {
     struct scram_verifier verifier;
     struct scram_key client_key = derive("pencil", &verifier);
     struct scram_key signature = scram_sign(&verifier, TRANSCRIPT);
@@ -101,14 +101,14 @@ static void expect_binding(bool expected, enum scram_binding binding, const char
         fail_msg("the server %s a client that %s", expected ? "refused" : "accepted", client);
 }
 
-TEST("3.5", 4, a_bound_login_needs_the_certificate_of_this_server) {
+TEST("authentication.5", 4, a_bound_login_needs_the_certificate_of_this_server) {
     expect_binding(true, SCRAM_BINDING_USED, "ours", "ours", "saw its certificate");
     expect_binding(false, SCRAM_BINDING_USED, "ours", "fake", "saw another certificate");
     expect_binding(false, SCRAM_BINDING_USED, "ours", "", "claims to bind but sent no hash");
     expect_binding(false, SCRAM_BINDING_USED, "", "", "claims a binding that was never offered");
 }
 
-TEST("3.5", 4, the_offer_to_bind_cannot_be_removed) {
+TEST("authentication.5", 4, the_offer_to_bind_cannot_be_removed) {
     expect_binding(false, SCRAM_BINDING_NOT_OFFERED, "ours", "", "did not see its offer to bind");
     expect_binding(true, SCRAM_BINDING_NOT_OFFERED, "", "", "rightly saw no offer");
     expect_binding(true, SCRAM_BINDING_UNSUPPORTED, "ours", "", "cannot bind");

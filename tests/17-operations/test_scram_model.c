@@ -9,7 +9,7 @@ static void expect_key(int invariant, const char *what, struct scram_key expecte
                  quoted(scram_slice(&actual)), quoted(scram_slice(&expected)));
 }
 
-PROPERTY_TEST("3.1", 1, any_password_and_salt_fill_in_the_whole_verifier, 100) {
+PROPERTY_TEST("authentication.1", 1, any_password_and_salt_fill_in_the_whole_verifier, 100) {
     struct slice password = draw_slice(80, "pencil ");
     struct scram_salt salt = {.len = draw_u64(1, SCRAM_SALT_MAX)};
     struct scram_verifier verifier;
@@ -49,13 +49,13 @@ static struct scram_key proof_for(const struct login *login) {
     return scram_xor(login->client_key, scram_hmac(login->verifier.stored_key, login->transcript));
 }
 
-PROPERTY_TEST("3.2", 2, any_proof_is_the_masked_client_key, 100) {
+PROPERTY_TEST("authentication.2", 2, any_proof_is_the_masked_client_key, 100) {
     struct login login = draw_login();
     expect_key(2, "scram_prove(client_key, transcript)", proof_for(&login),
                scram_prove(login.client_key, login.transcript));
 }
 
-PROPERTY_TEST("3.3", 2, any_proof_is_accepted_only_if_every_bit_is_right, 400) {
+PROPERTY_TEST("authentication.3", 2, any_proof_is_accepted_only_if_every_bit_is_right, 400) {
     struct login login = draw_login();
     struct scram_key proof = proof_for(&login);
     assert_model(2, true, scram_verify(&login.verifier, login.transcript, proof));
@@ -68,14 +68,14 @@ PROPERTY_TEST("3.3", 2, any_proof_is_accepted_only_if_every_bit_is_right, 400) {
     assert_model(1, false, scram_verify(&login.verifier, login.transcript, proof_for(&login)));
 }
 
-PROPERTY_TEST("3.4", 3, any_signature_is_made_with_the_server_key, 100) {
+PROPERTY_TEST("authentication.4", 3, any_signature_is_made_with_the_server_key, 100) {
     struct login login = draw_login();
     expect_key(3, "scram_sign(&verifier, transcript)",
                scram_hmac(login.verifier.server_key, login.transcript),
                scram_sign(&login.verifier, login.transcript));
 }
 
-EXHAUSTIVE_TEST("3.5", 4, every_claim_about_binding_is_judged_by_both_hashes) {
+EXHAUSTIVE_TEST("authentication.5", 4, every_claim_about_binding_is_judged_by_both_hashes) {
     static const enum scram_binding bindings[] = {SCRAM_BINDING_UNSUPPORTED,
                                                   SCRAM_BINDING_NOT_OFFERED, SCRAM_BINDING_USED};
     static const char *const names[] = {"UNSUPPORTED", "NOT_OFFERED", "USED"};

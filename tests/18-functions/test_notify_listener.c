@@ -53,14 +53,14 @@ static void expect_ready(const char *expected) {
     expect_list(expected, listener.ready, "the payloads that the client receives");
 }
 
-TEST("2.3", 2, only_subscribed_channels_are_queued) {
+TEST("outbox.3", 2, only_subscribed_channels_are_queued) {
     subscribe(10, "+a", NULL);
     offer("a", 11);
     offer("b", 12);
     expect_pending("11");
 }
 
-TEST("2.3", 2, each_subscription_begins_after_its_own_timestamp) {
+TEST("outbox.3", 2, each_subscription_begins_after_its_own_timestamp) {
     subscribe(10, "+a", NULL);
     subscribe(15, "+b", "+a");
     offer("b", 12);
@@ -70,7 +70,7 @@ TEST("2.3", 2, each_subscription_begins_after_its_own_timestamp) {
     expect_pending("13 16");
 }
 
-TEST("2.3", 2, what_was_resolved_is_not_queued_again) {
+TEST("outbox.3", 2, what_was_resolved_is_not_queued_again) {
     subscribe(10, "+a", NULL);
     listener.resolved = 20;
     offer("a", 15);
@@ -79,7 +79,7 @@ TEST("2.3", 2, what_was_resolved_is_not_queued_again) {
     expect_pending("21");
 }
 
-TEST("2.3", 3, nothing_is_ready_before_its_interval_is_resolved) {
+TEST("outbox.3", 3, nothing_is_ready_before_its_interval_is_resolved) {
     subscribe(10, "+a", NULL);
     offer("a", 11);
     expect_ready("");
@@ -95,7 +95,7 @@ static void fill(void) {
     if (listener.failed) fail_msg("the listener failed although everything had room");
 }
 
-TEST("2.3", 4, a_listener_without_room_fails) {
+TEST("outbox.3", 4, a_listener_without_room_fails) {
     subscribe(10, "+a", NULL);
     fill();
     offer("a", 12);
@@ -103,7 +103,7 @@ TEST("2.3", 4, a_listener_without_room_fails) {
     assert_int_equal(LISTENER_BYTES_MAX, listener.size_bytes);
 }
 
-TEST("2.3", 4, an_unwanted_notification_cannot_overflow_the_queue) {
+TEST("outbox.3", 4, an_unwanted_notification_cannot_overflow_the_queue) {
     subscribe(10, "+a", NULL);
     fill();
     offer("b", 12);
@@ -111,7 +111,7 @@ TEST("2.3", 4, an_unwanted_notification_cannot_overflow_the_queue) {
     if (listener.failed) fail_msg("the listener failed, although it has missed nothing");
 }
 
-TEST("2.4", 3, the_order_is_by_timestamp_then_transaction_then_sequence) {
+TEST("outbox.4", 3, the_order_is_by_timestamp_then_transaction_then_sequence) {
     static const struct notification ascending[] = {
         {.committed = 12, .transaction = 7, .sequence = 2},
         {.committed = 12, .transaction = 7, .sequence = 3},
@@ -123,7 +123,7 @@ TEST("2.4", 3, the_order_is_by_timestamp_then_transaction_then_sequence) {
     }
 }
 
-TEST("2.5", 3, an_interval_is_delivered_in_commit_order) {
+TEST("outbox.5", 3, an_interval_is_delivered_in_commit_order) {
     subscribe(10, "+a", NULL);
     offer_from("a", 18, 1, 1, "18");
     offer_from("a", 12, 2, 1, "12");
@@ -132,7 +132,7 @@ TEST("2.5", 3, an_interval_is_delivered_in_commit_order) {
     expect_ready("12 15 18");
 }
 
-TEST("2.5", 3, transactions_with_one_timestamp_are_not_interleaved) {
+TEST("outbox.5", 3, transactions_with_one_timestamp_are_not_interleaved) {
     subscribe(10, "+a", NULL);
     offer_from("a", 12, 8, 1, "y1");
     offer_from("a", 12, 7, 3, "x3");
@@ -143,7 +143,7 @@ TEST("2.5", 3, transactions_with_one_timestamp_are_not_interleaved) {
     expect_ready("x1 x2 x3 y1 y2");
 }
 
-TEST("2.5", 2, overlapping_intervals_deliver_nothing_twice) {
+TEST("outbox.5", 2, overlapping_intervals_deliver_nothing_twice) {
     subscribe(10, "+a", NULL);
     offer("a", 15);
     listener_resolve(&listener, 10, 20);
@@ -154,13 +154,13 @@ TEST("2.5", 2, overlapping_intervals_deliver_nothing_twice) {
     expect_ready("15 25");
 }
 
-TEST("2.5", 2, an_empty_interval_advances_the_listener) {
+TEST("outbox.5", 2, an_empty_interval_advances_the_listener) {
     subscribe(10, "+a", NULL);
     listener_resolve(&listener, 10, 20);
     assert_int_equal(20, listener.resolved);
 }
 
-TEST("2.5", 4, a_gap_between_intervals_fails_the_listener) {
+TEST("outbox.5", 4, a_gap_between_intervals_fails_the_listener) {
     subscribe(10, "+a", NULL);
     offer("a", 15);
     listener_resolve(&listener, 11, 20);
@@ -168,7 +168,7 @@ TEST("2.5", 4, a_gap_between_intervals_fails_the_listener) {
     expect_ready("");
 }
 
-TEST("2.5", 4, a_failed_listener_resolves_nothing) {
+TEST("outbox.5", 4, a_failed_listener_resolves_nothing) {
     subscribe(10, "+a", NULL);
     offer("a", 15);
     listener.failed = true;
@@ -178,7 +178,7 @@ TEST("2.5", 4, a_failed_listener_resolves_nothing) {
     assert_true(listener.failed);
 }
 
-TEST("2.6", 2, an_abandoned_interval_is_delivered_once_when_it_is_read_again) {
+TEST("outbox.6", 2, an_abandoned_interval_is_delivered_once_when_it_is_read_again) {
     subscribe(10, "+a", NULL);
     offer("a", 15);
     listener_resolve(&listener, 10, 20);
@@ -190,7 +190,7 @@ TEST("2.6", 2, an_abandoned_interval_is_delivered_once_when_it_is_read_again) {
     expect_ready("15 22 28");
 }
 
-TEST("2.5", 2, unlisten_drops_what_is_queued_unless_listen_follows_it) {
+TEST("outbox.5", 2, unlisten_drops_what_is_queued_unless_listen_follows_it) {
     subscribe(10, "+a", "+b");
     offer("a", 11);
     offer("b", 12);
@@ -208,7 +208,7 @@ static void expect_state(const char *pending, const char *ready, hlc_timestamp r
     assert_int_equal(resolved, listener.resolved);
 }
 
-TEST("2.6", 4, the_worked_trace_of_lesson_2_holds) {
+TEST("outbox.6", 4, the_worked_trace_of_the_outbox_lesson_holds) {
     subscribe(10, "+a", NULL);
     offer("a", 18);
     expect_state("18", "", 10);

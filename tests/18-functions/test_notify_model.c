@@ -91,11 +91,11 @@ static void use_outbox(struct outbox *outbox, struct outbox_model *model) {
     check_outbox(outbox, model);
 }
 
-PROPERTY_TEST("2.2", 1, any_commands_and_rollbacks_leave_what_a_list_would_hold, 200) {
+PROPERTY_TEST("outbox.2", 1, any_commands_and_rollbacks_leave_what_a_list_would_hold, 200) {
     use_outbox(&(struct outbox){0}, &(struct outbox_model){0});
 }
 
-PROPERTY_TEST("2.2", 1, any_commands_fill_an_outbox_to_its_last_byte_and_no_further, 5) {
+PROPERTY_TEST("outbox.2", 1, any_commands_fill_an_outbox_to_its_last_byte_and_no_further, 5) {
     static char payload[OUTBOX_BYTES_MAX];
     struct outbox outbox = {0};
     struct outbox_model model = {0};
@@ -135,7 +135,7 @@ static void note_notification(const char *before, const struct notification *n, 
          before, n->committed, n->transaction, n->sequence, n->channel, after);
 }
 
-PROPERTY_TEST("2.4", 3, any_two_notifications_are_ordered_by_their_first_difference, 1500) {
+PROPERTY_TEST("outbox.4", 3, any_two_notifications_are_ordered_by_their_first_difference, 1500) {
     struct notification a = draw_notification(1, HLC_MAX), b = draw_notification(1, HLC_MAX);
     if (draw_bool()) b.committed = a.committed;
     if (draw_bool()) b.transaction = a.transaction;
@@ -223,7 +223,7 @@ static void read_interval(struct listener *listener, struct listener_model *mode
     if (upto > model->resolved) model->resolved = upto;
 }
 
-PROPERTY_TEST("2.6", 2, any_intervals_deliver_each_notification_once_and_in_order, 1500) {
+PROPERTY_TEST("outbox.6", 2, any_intervals_deliver_each_notification_once_and_in_order, 1500) {
     hlc_timestamp last = draw_chance(30) ? HLC_MAX - 1 : 12;
     struct listener listener = {0};
     struct listener_model model = {.since[1] = HLC_MAX, .resolved = draw_u64(1, last / 2)};

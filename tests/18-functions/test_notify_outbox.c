@@ -24,7 +24,7 @@ static void expect_entries(const char *expected) {
     buf_deinit(&seen);
 }
 
-TEST("2.1", 1, a_repeated_notification_keeps_its_first_place) {
+TEST("outbox.1", 1, a_repeated_notification_keeps_its_first_place) {
     notify("a", "1");
     notify("a", "2");
     notify("b", "1");
@@ -32,7 +32,7 @@ TEST("2.1", 1, a_repeated_notification_keeps_its_first_place) {
     expect_entries("a:1 a:2 b:1");
 }
 
-TEST("2.1", 1, listen_and_unlisten_are_never_merged) {
+TEST("outbox.1", 1, listen_and_unlisten_are_never_merged) {
     notify("a", "");
     assert_status(STATUS_OK, outbox_add(&outbox, OUTBOX_LISTEN, "a", ""));
     assert_status(STATUS_OK, outbox_add(&outbox, OUTBOX_UNLISTEN, "a", ""));
@@ -51,18 +51,18 @@ static const char *fill(void) {
     return payload;
 }
 
-TEST("2.1", 0, a_full_outbox_refuses_a_new_notification) {
+TEST("outbox.1", 0, a_full_outbox_refuses_a_new_notification) {
     (void)fill();
     assert_status(STATUS_TOO_LARGE, outbox_add(&outbox, OUTBOX_NOTIFY, "b", ""));
     assert_int_equal(OUTBOX_BYTES_MAX, outbox.size_bytes);
 }
 
-TEST("2.1", 1, a_full_outbox_accepts_a_repeated_notification) {
+TEST("outbox.1", 1, a_full_outbox_accepts_a_repeated_notification) {
     const char *last = fill();
     assert_status(STATUS_OK, outbox_add(&outbox, OUTBOX_NOTIFY, "a", last));
 }
 
-TEST("2.2", 1, a_rollback_undoes_exactly_what_followed_its_mark) {
+TEST("outbox.2", 1, a_rollback_undoes_exactly_what_followed_its_mark) {
     notify("a", "1");
     uint64_t mark = outbox.count;
     notify("a", "2");
@@ -73,7 +73,7 @@ TEST("2.2", 1, a_rollback_undoes_exactly_what_followed_its_mark) {
     expect_entries("a:1");
 }
 
-TEST("2.2", 1, a_notification_that_was_rolled_back_can_be_sent_again) {
+TEST("outbox.2", 1, a_notification_that_was_rolled_back_can_be_sent_again) {
     notify("a", "1");
     notify("a", "2");
     outbox_roll_back(&outbox, 0);

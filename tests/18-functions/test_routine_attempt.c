@@ -17,32 +17,32 @@
 
 #define MAY_CATCH(...) routine_may_catch(&(struct routine_failure){__VA_ARGS__})
 
-TEST("1.1", 1, an_error_of_the_program_may_be_caught) {
+TEST("retries.1", 1, an_error_of_the_program_may_be_caught) {
     assert_true(MAY_CATCH(.status = STATUS_INVALID));
     assert_true(MAY_CATCH(.status = STATUS_UNSUPPORTED));
 }
 
-TEST("1.1", 1, a_conflict_is_not_caught_even_if_the_transaction_is_alive) {
+TEST("retries.1", 1, a_conflict_is_not_caught_even_if_the_transaction_is_alive) {
     assert_false(MAY_CATCH(.status = STATUS_CONFLICT));
 }
 
-TEST("1.1", 1, a_failure_of_the_cluster_is_not_caught) {
+TEST("retries.1", 1, a_failure_of_the_cluster_is_not_caught) {
     const enum status failures[] = {STATUS_CANCELLED, STATUS_DEADLINE, STATUS_UNKNOWN_OUTCOME,
                                     STATUS_CORRUPT,   STATUS_BUSY,     STATUS_CLOSED};
     for (size_t i = 0; i < ARRAY_LEN(failures); i++)
         assert_false(MAY_CATCH(.status = failures[i]));
 }
 
-TEST("1.1", 1, nothing_is_caught_in_a_dead_transaction) {
+TEST("retries.1", 1, nothing_is_caught_in_a_dead_transaction) {
     assert_false(MAY_CATCH(.status = STATUS_INVALID, .transaction = STATUS_CONFLICT));
     assert_false(MAY_CATCH(.status = STATUS_UNSUPPORTED, .transaction = STATUS_DEADLINE));
 }
 
-TEST("1.1", 1, nothing_is_caught_in_an_attempt_that_may_have_missed_a_row) {
+TEST("retries.1", 1, nothing_is_caught_in_an_attempt_that_may_have_missed_a_row) {
     assert_false(MAY_CATCH(.status = STATUS_INVALID, .must_restart = true));
 }
 
-TEST("1.1", 1, nothing_is_caught_once_the_statement_is_cancelled) {
+TEST("retries.1", 1, nothing_is_caught_once_the_statement_is_cancelled) {
     assert_false(MAY_CATCH(.status = STATUS_INVALID, .cancelled = true));
 }
 
@@ -66,37 +66,37 @@ static void raise_notices(const char *letters) {
     }
 }
 
-TEST("1.2", 2, notices_up_to_the_limit_are_held) {
+TEST("retries.2", 2, notices_up_to_the_limit_are_held) {
     raise_notices("abc");
     assert_string_equal("", received);
     assert_false(notices.sent);
 }
 
-TEST("1.2", 3, one_notice_beyond_the_limit_sends_all_in_order_and_forbids_a_retry) {
+TEST("retries.2", 3, one_notice_beyond_the_limit_sends_all_in_order_and_forbids_a_retry) {
     raise_notices("abcd");
     assert_string_equal("abcd", received);
     assert_true(notices.sent);
 }
 
-TEST("1.2", 3, after_the_first_notice_is_sent_the_later_ones_are_not_held) {
+TEST("retries.2", 3, after_the_first_notice_is_sent_the_later_ones_are_not_held) {
     raise_notices("abcde");
     assert_string_equal("abcde", received);
 }
 
-TEST("1.3", 2, a_retry_can_hold_as_many_notices_as_the_first_attempt) {
+TEST("retries.3", 2, a_retry_can_hold_as_many_notices_as_the_first_attempt) {
     raise_notices("abc");
     routine_notices_retry(&notices);
     raise_notices("def");
     assert_string_equal("", received);
 }
 
-TEST("1.4", 2, the_end_of_the_statement_sends_its_notices_in_order) {
+TEST("retries.4", 2, the_end_of_the_statement_sends_its_notices_in_order) {
     raise_notices("abc");
     routine_notices_finish(&notices);
     assert_string_equal("abc", received);
 }
 
-TEST("1.4", 2, only_the_notices_of_the_last_attempt_are_sent) {
+TEST("retries.4", 2, only_the_notices_of_the_last_attempt_are_sent) {
     raise_notices("abc");
     routine_notices_retry(&notices);
     raise_notices("de");
@@ -105,7 +105,7 @@ TEST("1.4", 2, only_the_notices_of_the_last_attempt_are_sent) {
     assert_string_equal("de", received);
 }
 
-TEST("1.4", 2, no_notice_is_sent_twice) {
+TEST("retries.4", 2, no_notice_is_sent_twice) {
     raise_notices("abcd");
     routine_notices_finish(&notices);
     raise_notices("e");
@@ -114,7 +114,7 @@ TEST("1.4", 2, no_notice_is_sent_twice) {
     assert_string_equal("abcde", received);
 }
 
-TEST("1.4", 3, the_next_statement_may_be_retried_again) {
+TEST("retries.4", 3, the_next_statement_may_be_retried_again) {
     raise_notices("abcd");
     routine_notices_finish(&notices);
     raise_notices("e");
@@ -202,11 +202,11 @@ static const char *deposit_against_bob(int notice_count) {
     return (const char *)ada.printer.out.data;
 }
 
-TEST("1", 1, a_function_that_loses_a_conflict_is_retried_unseen_despite_its_handler) {
+TEST("retries", 1, a_function_that_loses_a_conflict_is_retried_unseen_despite_its_handler) {
     assert_string_equal("done\nNOTICE:  00000: saw 100\nSELECT 1\n", deposit_against_bob(1));
 }
 
-TEST("1", 3, a_conflict_after_notices_were_sent_reaches_the_client) {
+TEST("retries", 3, a_conflict_after_notices_were_sent_reaches_the_client) {
     const char *answer = deposit_against_bob(1000);
     assert_non_null(strstr(answer, "ERROR:  40001"));
     assert_null(strstr(answer, "saw 100"));

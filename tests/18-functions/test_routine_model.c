@@ -6,7 +6,7 @@
 #include "property.h"
 #include "routine_attempt.h"
 
-EXHAUSTIVE_TEST("1.1", 1, of_all_failures_only_the_programs_own_may_be_caught) {
+EXHAUSTIVE_TEST("retries.1", 1, of_all_failures_only_the_programs_own_may_be_caught) {
     struct routine_failure failure = {.status = (enum status)(1 + draw_below(STATUS_OUTDATED))};
     failure.transaction = (enum status)draw_below(STATUS_OUTDATED + 1);
     failure.must_restart = draw_bool();
@@ -49,7 +49,7 @@ static void raise_notice(struct routine_notices *notices, struct statement_model
     mem_free(notice);
 }
 
-PROPERTY_TEST("1.4", 2, any_statements_send_the_notices_of_their_last_attempts, 400) {
+PROPERTY_TEST("retries.4", 2, any_statements_send_the_notices_of_their_last_attempts, 400) {
     static const size_t limits[] = {1, 0, 2, 3, 9, SIZE_MAX};
     struct statement_model model = {0};
     struct buf received = BUF_INIT;

@@ -37,21 +37,25 @@ static const char *diff(const char *before, const char *after) {
     return text;
 }
 
-TEST("1.1", 1, an_insert_puts_every_key) { assert_string_equal("-+abc", diff("", "abc")); }
+TEST("inverted-index.1", 1, an_insert_puts_every_key) {
+    assert_string_equal("-+abc", diff("", "abc"));
+}
 
-TEST("1.1", 1, a_delete_removes_every_key) { assert_string_equal("-abc+", diff("abc", "")); }
+TEST("inverted-index.1", 1, a_delete_removes_every_key) {
+    assert_string_equal("-abc+", diff("abc", ""));
+}
 
-TEST("1.1", 1, an_update_leaves_shared_keys_alone) {
+TEST("inverted-index.1", 1, an_update_leaves_shared_keys_alone) {
     assert_string_equal("-c+d", diff("abce", "abde"));
     assert_string_equal("-+", diff("abc", "abc"));
 }
 
-TEST("1.1", 1, keys_after_the_end_of_the_other_list_count_too) {
+TEST("inverted-index.1", 1, keys_after_the_end_of_the_other_list_count_too) {
     assert_string_equal("-xyz+a", diff("bxyz", "ab"));
     assert_string_equal("-a+xyz", diff("ab", "bxyz"));
 }
 
-TEST("1.1", 1, a_key_differs_from_one_that_begins_with_it) {
+TEST("inverted-index.1", 1, a_key_differs_from_one_that_begins_with_it) {
     struct slice before = SLICE_LITERAL("cat"), after = SLICE_LITERAL("cats"), room[2];
     struct gin_keys removed = {.items = &room[0]}, added = {.items = &room[1]};
     gin_diff((struct gin_keys){&before, 1}, (struct gin_keys){&after, 1}, &removed, &added);

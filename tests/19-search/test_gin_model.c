@@ -47,7 +47,7 @@ static void expect_keys(struct arena *arena, const char *name, uint64_t set, str
     mem_free(keys.items);
 }
 
-EXHAUSTIVE_TEST("1.1", 1, every_change_among_five_keys_writes_exactly_the_difference) {
+EXHAUSTIVE_TEST("inverted-index.1", 1, every_change_among_five_keys_writes_exactly_the_difference) {
     uint64_t old_set = draw_below(32), new_set = draw_below(32);
     struct gin_keys before = keys_of(old_set), after = keys_of(new_set);
     struct gin_keys removed = keys_of(old_set), added = keys_of(new_set);
@@ -206,20 +206,21 @@ static void check_search(unsigned depth, bool unions) {
     end_search(&search);
 }
 
-PROPERTY_TEST("1.2", 2, any_seeks_in_a_term_find_the_first_row_from_their_target_on, 400) {
+PROPERTY_TEST("inverted-index.2", 2, any_seeks_in_a_term_find_the_first_row_from_their_target_on,
+              400) {
     check_search(0, false);
 }
 
-PROPERTY_TEST("1.3", 2, any_seeks_in_intersections_find_the_rows_of_all_inputs, 400) {
+PROPERTY_TEST("inverted-index.3", 2, any_seeks_in_intersections_find_the_rows_of_all_inputs, 400) {
     check_search(2, false);
 }
 
-PROPERTY_TEST("1.4", 2, any_seeks_in_any_tree_find_the_rows_of_enough_inputs, 600) {
+PROPERTY_TEST("inverted-index.4", 2, any_seeks_in_any_tree_find_the_rows_of_enough_inputs, 600) {
     check_search(2, true);
 }
 
 /* The two common terms alternate, so only the rare one lets the search skip anything. */
-EXHAUSTIVE_TEST("1.3", 4, the_rarest_input_bounds_the_reads_wherever_it_stands) {
+EXHAUSTIVE_TEST("inverted-index.3", 4, the_rarest_input_bounds_the_reads_wherever_it_stands) {
     const uint64_t last_row = UINT64_C(1) << (ROWS - 1), even_rows = UINT64_MAX / 3;
     const uint64_t sets[] = {last_row, even_rows | last_row, ~even_rows};
     struct search search = {0};

@@ -66,28 +66,28 @@ static const char *commit_after(const char *first, const char *meanwhile) {
 
 #define SEARCH(condition) "SELECT count(*) FROM docs WHERE words " condition
 
-TEST("1", 3, a_search_that_found_nothing_conflicts_with_a_new_matching_row) {
+TEST("inverted-index", 3, a_search_that_found_nothing_conflicts_with_a_new_matching_row) {
     assert_string_equal(
         "40001", commit_after(SEARCH("@> '{flint}'"), "INSERT INTO docs VALUES (300, '{flint}')"));
 }
 
-TEST("1", 3, a_search_conflicts_with_a_new_row_after_its_last_page) {
+TEST("inverted-index", 3, a_search_conflicts_with_a_new_row_after_its_last_page) {
     assert_string_equal("40001", commit_after(SEARCH("&& '{stone,grey}'"),
                                               "INSERT INTO docs VALUES (900, '{stone}')"));
 }
 
-TEST("1", 3, an_intersection_conflicts_with_a_skipped_row_that_now_matches) {
+TEST("inverted-index", 3, an_intersection_conflicts_with_a_skipped_row_that_now_matches) {
     assert_string_equal("40001",
                         commit_after(SEARCH("@> '{stone,grey}'"),
                                      "UPDATE docs SET words = '{stone,grey}' WHERE id = 150"));
 }
 
-TEST("1", 0, a_search_does_not_conflict_with_a_row_of_other_words) {
+TEST("inverted-index", 0, a_search_does_not_conflict_with_a_row_of_other_words) {
     assert_string_equal("00000", commit_after(SEARCH("@> '{grey}'"),
                                               "INSERT INTO docs VALUES (300, '{stone,flint}')"));
 }
 
-TEST("1", 1, two_inserts_that_share_a_word_do_not_conflict) {
+TEST("inverted-index", 1, two_inserts_that_share_a_word_do_not_conflict) {
     assert_string_equal(
         "00000", commit_after(SEARCH("@> '{grey}'") ";"
                                                     "INSERT INTO docs VALUES (301, '{stone,new}')",

@@ -104,7 +104,7 @@ static void expect_failure(struct gin_postings *list) {
 
 /* ---- a term ---------------------------------------------------------------------------------- */
 
-TEST("1.2", 2, a_term_stops_at_the_target_or_the_next_row) {
+TEST("inverted-index.2", 2, a_term_stops_at_the_target_or_the_next_row) {
     struct gin_postings *list = term(10, 10, 30);
     assert_int_equal(10, seek(list, 3));
     assert_int_equal(20, seek(list, 20));
@@ -112,53 +112,55 @@ TEST("1.2", 2, a_term_stops_at_the_target_or_the_next_row) {
     assert_int_equal(DONE, seek(list, 31));
 }
 
-TEST("1.2", 3, the_end_of_a_page_is_not_the_end_of_the_term) {
+TEST("inverted-index.2", 3, the_end_of_a_page_is_not_the_end_of_the_term) {
     expect_rows("1 2 3 4 5 6 7 8", term(1, 1, 8));
 }
 
-TEST("1.2", 3, a_term_without_rows_is_read_before_it_is_done) {
+TEST("inverted-index.2", 3, a_term_without_rows_is_read_before_it_is_done) {
     expect_rows("", term(1, 1, 0));
     assert_int_equal(1, terms[0].reads);
 }
 
-TEST("1.2", 4, a_term_reads_one_page_to_skip_many) {
+TEST("inverted-index.2", 4, a_term_reads_one_page_to_skip_many) {
     struct gin_postings *list = term(0, 1, 999);
     assert_int_equal(0, seek(list, 0));
     assert_int_equal(900, seek(list, 900));
     assert_int_equal(2, terms[0].reads);
 }
 
-TEST("1.2", 0, a_term_reads_nothing_that_its_page_already_answers) {
+TEST("inverted-index.2", 0, a_term_reads_nothing_that_its_page_already_answers) {
     expect_rows("1 2 3", term(1, 1, 3));
     assert_int_equal(1, terms[0].reads);
 }
 
-TEST("1.2", 3, a_failed_read_is_not_the_end_of_the_term) { expect_failure(term(1, 1, 3)); }
+TEST("inverted-index.2", 3, a_failed_read_is_not_the_end_of_the_term) {
+    expect_failure(term(1, 1, 3));
+}
 
 /* ---- an intersection ------------------------------------------------------------------------- */
 
-TEST("1.3", 2, an_intersection_has_the_rows_that_all_inputs_have) {
+TEST("inverted-index.3", 2, an_intersection_has_the_rows_that_all_inputs_have) {
     term(0, 2, 99), term(0, 3, 99), term(5, 5, 99);
     expect_rows("30 60 90", at_least(3));
 }
 
-TEST("1.3", 2, an_intersection_of_one_input_has_its_rows) {
+TEST("inverted-index.3", 2, an_intersection_of_one_input_has_its_rows) {
     term(3, 3, 9);
     expect_rows("3 6 9", at_least(1));
 }
 
-TEST("1.3", 2, inputs_without_a_common_row_give_nothing) {
+TEST("inverted-index.3", 2, inputs_without_a_common_row_give_nothing) {
     term(0, 2, 40), term(1, 2, 41);
     expect_rows("", at_least(2));
 }
 
-TEST("1.3", 4, a_rare_term_lets_the_intersection_skip_a_common_one) {
+TEST("inverted-index.3", 4, a_rare_term_lets_the_intersection_skip_a_common_one) {
     term(0, 1, 999), term(300, 300, 900);
     expect_rows("300 600 900", at_least(2));
     if (terms[0].reads > 6) fail_msg("the common term was read %u times", terms[0].reads);
 }
 
-TEST("1.3", 4, the_worked_trace_of_the_lesson_holds) {
+TEST("inverted-index.3", 4, the_worked_trace_of_the_lesson_holds) {
     term(1, 1, 1000), term(40, 660, 700);
     note("term 2 also has the row 2000");
     terms[1].has[2000] = true;
@@ -170,30 +172,30 @@ TEST("1.3", 4, the_worked_trace_of_the_lesson_holds) {
                  terms[1].reads);
 }
 
-TEST("1.3", 0, an_intersection_reports_a_failed_read) {
+TEST("inverted-index.3", 0, an_intersection_reports_a_failed_read) {
     term(1, 1, 3), term(1, 1, 3);
     expect_failure(at_least(2));
 }
 
 /* ---- a union --------------------------------------------------------------------------------- */
 
-TEST("1.4", 2, a_union_has_each_row_of_any_input_once) {
+TEST("inverted-index.4", 2, a_union_has_each_row_of_any_input_once) {
     term(2, 2, 6), term(3, 3, 12);
     expect_rows("2 3 4 6 9 12", at_least(1));
 }
 
-TEST("1.4", 2, a_row_needs_as_many_inputs_as_were_asked_for) {
+TEST("inverted-index.4", 2, a_row_needs_as_many_inputs_as_were_asked_for) {
     term(2, 2, 20), term(3, 3, 20), term(5, 5, 20);
     expect_rows("6 10 12 15 18 20", at_least(2));
 }
 
-TEST("1.4", 2, a_union_without_enough_inputs_is_empty) {
+TEST("inverted-index.4", 2, a_union_without_enough_inputs_is_empty) {
     expect_rows("", at_least(1));
     term(1, 1, 9);
     expect_rows("", at_least(2));
 }
 
-TEST("1.4", 0, a_union_reports_a_failed_read) {
+TEST("inverted-index.4", 0, a_union_reports_a_failed_read) {
     term(1, 1, 3), term(1, 1, 3);
     expect_failure(at_least(1));
 }

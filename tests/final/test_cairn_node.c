@@ -165,19 +165,19 @@ static void finish(void) {
     sim_cluster_stop(&cluster);
 }
 
-TEST("1.1", 1, whoever_calls_ends_before_whoever_is_called) {
+TEST("start-and-stop.1", 1, whoever_calls_ends_before_whoever_is_called) {
     begin(3);
     finish();
 }
 
-TEST("1.2", 6, every_part_is_opened_after_those_that_it_is_given) {
+TEST("start-and-stop.2", 6, every_part_is_opened_after_those_that_it_is_given) {
     begin(1);
     expect_all(&start, "the node goes to work");
     env_log(sim_env(cluster.sim, 1))->level = LOG_INFO; /* its end is the next test's matter */
     sim_cluster_stop(&cluster);
 }
 
-TEST("1.2", 1, a_node_that_has_served_leaves_no_timer_behind) {
+TEST("start-and-stop.2", 1, a_node_that_has_served_leaves_no_timer_behind) {
     struct sim_client client;
     begin(1);
     expect_all(&start, "the node goes to work");
@@ -239,7 +239,7 @@ static void expect_fatal(const char *step, void (*damage)(struct cairn_node *nod
     sim_cluster_stop(&cluster);
 }
 
-TEST("1.2", 0, a_start_ends_at_the_first_step_that_fails) {
+TEST("start-and-stop.2", 0, a_start_ends_at_the_first_step_that_fails) {
     expect_fatal("create_first_groups", break_first_groups);
     expect_fatal("open_clock", break_clock);
     expect_fatal("open_gossip", break_gossip);
@@ -247,7 +247,7 @@ TEST("1.2", 0, a_start_ends_at_the_first_step_that_fails) {
 
 static void ignore(void *arg) { (void)arg; }
 
-TEST("1.3", 2, a_node_stops_in_the_middle_of_its_shutdown) {
+TEST("start-and-stop.3", 2, a_node_stops_in_the_middle_of_its_shutdown) {
     begin(3);
     cairn_node_shutdown(sim_node(cluster.sim, 1), ignore, NULL);
     finish();

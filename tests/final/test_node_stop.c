@@ -48,7 +48,7 @@ static void expect_committed(struct scene *scene, bool committed) {
 
 /* ---- cairn_node_stop ------------------------------------------------------------------------- */
 
-TEST("1.2", 1, a_node_stops_with_a_transaction_open) {
+TEST("start-and-stop.2", 1, a_node_stops_with_a_transaction_open) {
     struct scene scene;
     begin(&scene, NODES);
     open_transaction(&scene);
@@ -57,7 +57,7 @@ TEST("1.2", 1, a_node_stops_with_a_transaction_open) {
     finish(&scene);
 }
 
-TEST("1.2", 2, a_node_stops_while_somebody_waits_for_a_lock_of_its_client) {
+TEST("start-and-stop.2", 2, a_node_stops_while_somebody_waits_for_a_lock_of_its_client) {
     struct scene scene;
     struct sim_client waiter;
     begin(&scene, NODES);
@@ -77,7 +77,7 @@ TEST("1.2", 2, a_node_stops_while_somebody_waits_for_a_lock_of_its_client) {
 
 static bool count_down(void *events) { return (*(unsigned *)events)-- == 0; }
 
-TEST("1.2", 2, a_node_stops_at_any_moment_of_a_statement) {
+TEST("start-and-stop.2", 2, a_node_stops_at_any_moment_of_a_statement) {
     struct scene scene;
     begin(&scene, 1);
     for (unsigned moment = 0; moment < MOMENTS; moment++) {
@@ -92,9 +92,9 @@ TEST("1.2", 2, a_node_stops_at_any_moment_of_a_statement) {
 }
 
 /* The harness reports a crash. */
-TEST("1.1", 0, stopping_a_null_node_does_not_crash) { cairn_node_stop(NULL); }
+TEST("start-and-stop.1", 0, stopping_a_null_node_does_not_crash) { cairn_node_stop(NULL); }
 
-TEST("1.1", 3, a_node_stops_before_it_has_met_the_others) {
+TEST("start-and-stop.1", 3, a_node_stops_before_it_has_met_the_others) {
     struct sim_cluster cluster;
     sim_cluster_prepare(&cluster, &(struct sim_options){.seed = 1}, NODES);
     sim_cluster_restart(&cluster, 1);
@@ -119,7 +119,7 @@ static void stop_leader(struct scene *scene) {
     sim_stop(scene->cluster.sim, scene->leader);
 }
 
-TEST("1.4", 4, a_node_that_is_asked_to_go_lets_a_transaction_finish) {
+TEST("start-and-stop.4", 4, a_node_that_is_asked_to_go_lets_a_transaction_finish) {
     struct scene scene;
     begin(&scene, NODES);
     open_transaction(&scene);
@@ -137,7 +137,7 @@ TEST("1.4", 4, a_node_that_is_asked_to_go_lets_a_transaction_finish) {
     finish(&scene);
 }
 
-TEST("1.4", 4, a_node_that_is_asked_to_go_leaves_a_leader_behind) {
+TEST("start-and-stop.4", 4, a_node_that_is_asked_to_go_leaves_a_leader_behind) {
     struct scene scene;
     begin(&scene, NODES);
     ask_leader_to_go(&scene);
@@ -155,7 +155,8 @@ static void expect_done_once(struct scene *scene) {
 }
 
 /* It has no clients and no replicas, and so nothing to wait for. */
-TEST("1.4", 3, a_node_that_has_not_met_the_others_is_ready_to_stop_at_once_and_says_so_once) {
+TEST("start-and-stop.4", 3,
+     a_node_that_has_not_met_the_others_is_ready_to_stop_at_once_and_says_so_once) {
     struct scene scene = {.leader = 1};
     sim_cluster_prepare(&scene.cluster, &(struct sim_options){.seed = 1}, NODES);
     sim_cluster_restart(&scene.cluster, 1);
@@ -166,7 +167,7 @@ TEST("1.4", 3, a_node_that_has_not_met_the_others_is_ready_to_stop_at_once_and_s
     sim_cluster_stop(&scene.cluster);
 }
 
-TEST("1.5", 5, a_client_that_never_commits_cannot_keep_a_node) {
+TEST("start-and-stop.5", 5, a_client_that_never_commits_cannot_keep_a_node) {
     struct scene scene;
     begin(&scene, NODES);
     open_transaction(&scene);
@@ -181,7 +182,7 @@ TEST("1.5", 5, a_client_that_never_commits_cannot_keep_a_node) {
     finish(&scene);
 }
 
-TEST("1.5", 5, asking_a_node_again_does_not_put_its_end_off) {
+TEST("start-and-stop.5", 5, asking_a_node_again_does_not_put_its_end_off) {
     struct scene scene;
     begin(&scene, NODES);
     open_transaction(&scene);
@@ -195,7 +196,7 @@ TEST("1.5", 5, asking_a_node_again_does_not_put_its_end_off) {
 }
 
 /* Its COMMIT waits for a majority that the node cannot reach. */
-TEST("1.5", 5, a_client_that_cannot_be_sent_away_cannot_keep_a_node) {
+TEST("start-and-stop.5", 5, a_client_that_cannot_be_sent_away_cannot_keep_a_node) {
     struct scene scene;
     begin(&scene, NODES);
     open_transaction(&scene);
@@ -291,11 +292,12 @@ static void check_shutdown(struct clients clients, unsigned stop_ms) {
     finish(&scene);
 }
 
-TEST("1.5", 4, the_worked_trace_of_the_lesson_holds) {
+TEST("start-and-stop.5", 4, the_worked_trace_of_the_lesson_holds) {
     check_shutdown((struct clients){.commit_ms = 1000, .abandons = true}, 6000);
 }
 
-PROPERTY_TEST("1.5", 5, any_shutdown_passes_through_its_phases_on_time_and_can_be_stopped, 12) {
+PROPERTY_TEST("start-and-stop.5", 5,
+              any_shutdown_passes_through_its_phases_on_time_and_can_be_stopped, 12) {
     static const unsigned commits_ms[] = {NEVER_MS, 0, 1000, GRACE_MS - TICK_MS};
     struct clients clients = {.commit_ms = draw_from(commits_ms)};
     clients.abandons = draw_bool();

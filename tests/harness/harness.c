@@ -359,7 +359,9 @@ static void show_output(FILE *to) {
 }
 
 static void print_sentence(FILE *out, const char *mark, const struct harness_test *test) {
-    fprintf(out, "%s lesson %.*s", mark, (int)strcspn(test->step, "."), test->step);
+    bool is_group = test->step[0] >= '0' && test->step[0] <= '9';
+    fprintf(out, "%s %s %.*s", mark, is_group ? "group" : "lesson", (int)strcspn(test->step, "."),
+            test->step);
     int invariant = harness.report->invariant ? harness.report->invariant : test->invariant;
     if (invariant) fprintf(out, " (invariant %d)", invariant);
     fprintf(out, ": ");

@@ -163,7 +163,7 @@ TEST("1", 0, a_test_that_passes_is_green) {
 }
 
 TEST("1", 0, a_failed_assertion_is_red_and_says_where) {
-    assert_red("fails_an_assertion", "lesson 1: fails an assertion");
+    assert_red("fails_an_assertion", "group 1: fails an assertion");
     assert_red("fails_an_assertion", "an assertion failed");
     assert_red("fails_an_assertion", "test_harness.c:");
 }

@@ -79,7 +79,7 @@ def search_puts_a_definition_before_its_mentions(site):
         browser.click(".open-search")
         for query, page in (("40001", "errors.html#retry"), ("SQLSTATE 40p01", "errors.html#retry"),
                             ("--max-connections", "configuration.html#flags"), ("quorum", "04-raft/1-elections.html"),
-                            ("WAL", "01-wal/2-"), ("leases", "04-raft/8-leases.html")):
+                            ("WAL", "01-wal/2-"), ("leases", "04-raft/c-leases.html")):
             results_for(browser, query)
             first = browser.script("return document.querySelector('.search li a').href")
             assert page in re.sub(r"\?[^#]*", "", first), (query, first)
@@ -193,7 +193,7 @@ def a_tap_enlarges_a_diagram_on_a_phone(site):
 
 def the_menu_shows_the_current_page(site):
     with Browser(1280, 720) as browser:
-        for page, tag in ("1-an-inverted-index.html", "a"), ("index.html", "div"):
+        for page, tag in ("1-inverted-index.html", "a"), ("index.html", "div"):
             browser.open(os.path.join(site, "chapters", "19-search", page))
             browser.wait(f"document.querySelector('.md-sidebar--primary {tag}.md-nav__link--active')"
                          ".getBoundingClientRect().bottom < innerHeight", f"{page} in the menu")
@@ -202,7 +202,7 @@ def the_menu_shows_the_current_page(site):
 
 def the_footer_leads_from_the_last_lesson_to_the_next_chapter(site):
     with Browser() as browser:
-        browser.open(os.path.join(site, "chapters", "03-rpc", "0-a-service.html"))
+        browser.open(os.path.join(site, "chapters", "03-rpc", "1-service.html"))
         for page in "04-raft/index.html", "04-raft/1-elections.html":
             browser.click(".md-footer__link--next")
             browser.wait(f"location.pathname.endsWith('{page}') && document.readyState === 'complete'", page)

@@ -1,5 +1,5 @@
 /* naive_log.h - the log that anybody would write first: a line of text for every write, and a sync
- * for every line. Lesson 2 measures it and breaks it; wal.h is what the store uses. */
+ * for every line. Lesson 1.2 measures it and breaks it; wal.h is what the store uses. */
 #ifndef CAIRN_NAIVE_LOG_H
 #define CAIRN_NAIVE_LOG_H
 

@@ -1,5 +1,5 @@
 /* naive_server.h - the server that anybody would write first: what arrives in one piece is one
- * command. Lesson 1 breaks it in three lines; frame.h says where a message ends. */
+ * command. Lesson 3.a breaks it in three lines; frame.h says where a message ends. */
 #ifndef CAIRN_NAIVE_SERVER_H
 #define CAIRN_NAIVE_SERVER_H
 

@@ -1,5 +1,5 @@
 /* naive_leader.h - "whoever notices first leads": the election that everybody thinks of first. It
- * does not work, and lesson 1 shows how. Nothing else uses it.
+ * does not work, and lesson 4.1 shows how. Nothing else uses it.
  *
  * Three nodes in memory, to be played with as in raft_play.h:
  *

@@ -8,7 +8,7 @@
 #include <sys/syscall.h>
 #endif
 
-#define LSM_STEP "5"
+#define LSM_STEP "compaction"
 #include "engine_fixture.h"
 #include "prng.h"
 

@@ -1,4 +1,4 @@
-/* The election that does not work has to go on not working, or lesson 1 has no beginning. */
+/* The election that does not work has to go on not working, or lesson 4.1 has no beginning. */
 #include "harness.h"
 #include "naive_leader.h"
 
