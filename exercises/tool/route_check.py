@@ -1,4 +1,4 @@
-"""Finds required pages that depend on an optional lesson. `make lint` runs it.
+"""Finds required pages that depend on an optional lesson, and lessons with a wrong number. `make lint` runs it.
 
 A lesson requires another if its tests call that lesson's functions. Whether its text relies on another cannot be
 computed, so the author must decide: a sentence that refers to an optional page has to say "optional".
@@ -10,13 +10,17 @@ import re
 from collections.abc import Iterator
 
 import route
-from chapter import Chapter, with_holes
-from pages import Page
+from chapter import Chapter, read, with_holes
+from pages import Page, all_pages
 
 Problem = tuple[str, int, str]  # path, line, message
 SENTENCE = re.compile(r"\S.*?(?:[.?!]\)?\s|\n\n|\Z)", re.S)
 LINK = re.compile(r"\[[^\]]*\]\(([^)#\s]*)[^)]*\)")
 LESSON = re.compile(r"\b[Ll]essons?\s+(\d+\.\w)\b")
+NUMBER = r"(?:\d+|final(?=\.\w))(?:\.\w)?\b"
+MENTION = re.compile(rf"(?:\b[Ll]essons?\s+|\bLESSON=){NUMBER}(?:(?:,\s*|\s+(?:and|or|to)\s+)(?=\w+\.\w\b){NUMBER})*")
+NUMBERED_LINK = re.compile(r"\[(?:[Ll]esson\s+)?(\d+\.\w)\b[^\]]*\]\(([^)#\s]*)")
+CHANGELOG = "final/docs/changelog.md"  # it has the numbers of earlier releases
 
 
 def exercise_problems(chapter: Chapter) -> Iterator[Problem]:
@@ -47,9 +51,24 @@ def text_problems(page: Page) -> Iterator[Problem]:
             yield page.path, line, f'"Next" skips {path}: explain here what is needed, and call that page "optional"'
 
 
+def number_problems(path: str, text: str) -> Iterator[Problem]:
+    """A page calls a lesson by its whole number, and a link with that number leads to it or to its solution."""
+    numbers = {stop.path: stop.lesson.number for stop in route.stops().values() if stop.lesson}
+    for mention in MENTION.finditer(text):
+        for number in set(re.findall(NUMBER, mention[0])) - set(numbers.values()):
+            yield path, text.count("\n", 0, mention.start()) + 1, f"no lesson has the number {number}"
+    for link in NUMBERED_LINK.finditer(text):
+        target = os.path.normpath(os.path.join(os.path.dirname(path), link[2])).replace("/solutions/", "/")
+        if numbers.get(target, link[1]) != link[1]:
+            yield path, text.count("\n", 0, link.start()) + 1, f"the link says {link[1]}, but leads to {numbers[target]}"
+
+
 def problems() -> Iterator[Problem]:
     for name in with_holes():
         yield from exercise_problems(Chapter(name))
     for stop in route.stops().values():
         if not stop.is_optional and os.path.exists(stop.path):
             yield from text_problems(Page(stop.path))
+    for path in all_pages():
+        if path != CHANGELOG:
+            yield from number_problems(path, read(path))
