@@ -1,4 +1,4 @@
-/* test_raft_rules_extended.c - each rule of lessons 4.b to 4.c, on a node in a random state. */
+/* test_raft_rules_extended.c - each rule of Raft's extensions, on a node in a random state. */
 #include "raft_state.h"
 
 enum { CASES = 1000 };
