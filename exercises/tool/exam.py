@@ -243,18 +243,18 @@ def digest_of(part):
 
 def part_has_passed(number):
     """For `make progress`. Unlike mark_of, this survives a rebuild."""
-    digest = learner.load_marks(DESK).get(f"part {number}")
+    digest = learner.saved_marks(DESK).get(f"part {number}")
     return has_passed() or bool(digest) and digest == digest_of(own_parts()[number - 1])
 
 
 def record(name, value):
-    learner.save_marks(DESK, {**learner.load_marks(DESK), name: value})
+    learner.save_marks(DESK, {**learner.saved_marks(DESK), name: value})
 
 
 def record_part(part, passed):
     """A failure of other code leaves the pass to the code that earned it."""
     name, digest = f"part {part.number}", digest_of(part)
-    if passed or learner.load_marks(DESK).get(name) == digest:
+    if passed or learner.saved_marks(DESK).get(name) == digest:
         record(name, digest if passed else None)
 
 
@@ -350,7 +350,7 @@ def session(sources, port):
 # ---- all of it -----------------------------------------------------------------------------------
 
 def has_passed():
-    return os.path.isdir(DESK.learner) and learner.load_marks(DESK).get("passed") == learner.fingerprint(DESK)
+    return os.path.isdir(DESK.learner) and learner.saved_marks(DESK).get("passed") == learner.fingerprint(DESK)
 
 
 def cluster(given):

@@ -50,23 +50,24 @@ class Lab(NamedTuple):
     def record(self, digest: str, groups_passed: int) -> None:
         """Also remembers the earlier versions that have passed, so that a restored file counts again."""
         earned = [each for each in self.earned() if each != digest][-learner.VERSIONS_MAX:]
-        marks = learner.load_marks(FOLDER)
+        marks = learner.saved_marks(FOLDER)
         marks[self.number] = {"digest": digest, "groups": groups_passed, "earned": earned}
         learner.save_marks(FOLDER, marks)
 
     def earned(self) -> list[str]:
         """The digests of the versions that have passed."""
-        mark = learner.load_marks(FOLDER).get(self.number, {})
+        mark = learner.saved_marks(FOLDER).get(self.number, {})
         return [*mark.get("earned", []), *([mark["digest"]] if mark.get("groups") == len(self.groups()) else [])]
 
     def groups_passed(self) -> int:
         """When it was last graded."""
         if self.has_passed():
             return len(self.groups())
-        return int(learner.load_marks(FOLDER).get(self.number, {}).get("groups", 0))
+        return int(learner.saved_marks(FOLDER).get(self.number, {}).get("groups", 0))
 
     def was_edited(self) -> bool:
-        return not self.has_passed() and learner.load_marks(FOLDER).get(self.number, {}).get("digest") != self.digest()
+        graded = learner.saved_marks(FOLDER).get(self.number, {}).get("digest")
+        return not self.has_passed() and graded != self.digest()
 
     def is_written(self) -> bool:
         return not re.search(r'\bTODO\s*\(', cfile.blank_noise(read(self.path)))
