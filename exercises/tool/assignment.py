@@ -32,7 +32,7 @@ def listed(options: Options, name: str) -> list[str]:
 
 
 def lessons_of(options: Options) -> dict[str, list[str]]:
-    """The steps that LESSON= names, by chapter. Releases up to 0.13 took CH=04.3, which looks like today's lesson 4.3."""
+    """The steps that LESSON= names, by chapter. Release 0.13's CH=04.3 would look like today's lesson 4.3."""
     if "CH" in options:
         chapters = (word.partition(".")[0] for word in listed(options, "CH"))
         raise selection.refusal("The autograder takes LESSON= in place of CH=, and the numbers have changed", *chapters)

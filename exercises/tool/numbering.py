@@ -1,7 +1,7 @@
 """The lessons of a chapter, from the names of their pages.
 
 chapters/04-raft/2-replication.md is lesson 4.2. Its *name*, `replication`, identifies it in `holes`, in TODO and TEST,
-and in a learner's marks, so renumbering a lesson only renames its page. Optional lessons follow with letters, as in 4.a.
+and in a learner's marks, so renumbering a lesson only renames its page. Optional lessons have letters, as in 4.a.
 """
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The reading list of a chapter: `<!-- table: reading [FILE:LESSON ...] -->`.
 
 The core of a chapter is the files that its lessons quote, and the header of each quoted source. Of its demo programs,
-only the plain modules are part of the core. An argument such as `replica.c:applying` adds any other file to a lesson. The remaining
-files are listed by folder, as not taught. The same page describes each folder that has such files in a comment:
+only the plain modules are part of the core. An argument such as `replica.c:applying` adds any other file to a lesson.
+The remaining files are listed by folder, as not taught. The same page describes each such folder in a comment:
 
     <!-- folder extras/: the row cache and the pushdown hooks -->
 """

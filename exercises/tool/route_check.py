@@ -60,7 +60,8 @@ def number_problems(path: str, text: str) -> Iterator[Problem]:
     for link in NUMBERED_LINK.finditer(text):
         target = os.path.normpath(os.path.join(os.path.dirname(path), link[2])).replace("/solutions/", "/")
         if numbers.get(target, link[1]) != link[1]:
-            yield path, text.count("\n", 0, link.start()) + 1, f"the link says {link[1]}, but leads to {numbers[target]}"
+            line = text.count("\n", 0, link.start()) + 1
+            yield path, line, f"the link says {link[1]}, but leads to {numbers[target]}"
 
 
 def problems() -> Iterator[Problem]:

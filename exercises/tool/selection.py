@@ -1,7 +1,7 @@
 """Which lessons a command means: LESSON=4.2, or several, as in LESSON=4.1,4.2.
 
-Up to release 0.13, commands named a lesson as CH=04 LESSON=3, as STEP=3, or as CH=04.3. Those digits now belong to other
-lessons, so each of these forms is refused with the chapter's list.
+Up to release 0.13, commands named a lesson as CH=04 LESSON=3, as STEP=3, or as CH=04.3. Those digits now belong to
+other lessons, so each of these forms is refused with the chapter's list.
 """
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def lesson_named(word: str, chapter_word: str = "") -> tuple[Chapter, str]:
 
 
 def chapter_and_steps(given: dict[str, str]) -> tuple[Chapter, list[str]]:
-    """The chapter that CH= or LESSON= names, and the steps of LESSON= in their order. Without LESSON= there are none."""
+    """The chapter that CH= or LESSON= names, and the steps of LESSON= in their order, if it is given."""
     chapter_word = given.get("CH", "")
     if given.get("STEP"):
         raise refusal("STEP= names a step of the project, and needs STAGE=", chapter_word)
