@@ -5,7 +5,8 @@ A recording is a list of frames for each step, beginning with the setup. A frame
   wait         the simulated milliseconds since the frame before it
   line         a command of the scenario, which takes no time
   answer, log  new text in the terminal, and in the nodes' logs
-  sent         new messages between nodes, as [from, to, milliseconds on the way, bytes], and a label if it has one
+  sent         new messages between nodes, as [from, to, milliseconds on the way, bytes], and a label if it has one;
+               a reply to a client, which is node 0, only if it has a label
   nodes        the nodes whose state has changed, as in live_state.c
   state        the other fields of that state that have changed; `held` has some messages behind a cut link
 """
@@ -36,7 +37,7 @@ class Differ:
         nodes = [{**{name: node[name] for name in NODE_FIELDS if name in node},
                   "entries": [entry[:2] for entry in node.get("entries", [])[-ENTRIES_SHOWN:]]}
                  for node in state["nodes"]]
-        messages = sorted(message for message in state["messages"] if message[1] and message[2])
+        messages = sorted(message for message in state["messages"] if message[1] and (message[2] or message[-1]))
         in_flight = {number: [sender, to, round(arrives - sent), size] + [label] * bool(label)
                      for number, sender, to, sent, arrives, size, label in messages if arrives >= 0}
         fields = {name: state[name] for name in ("leader", "asking", "cut", "table")}

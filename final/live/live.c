@@ -379,7 +379,7 @@ static enum status do_draw(struct live *live, const char *rest, struct error *er
 
 static enum status do_show(struct live *live, const char *rest, struct error *error) {
     /* In the order of SHOW_*. */
-    static const char *const views[] = {"ranges", "votes", "gossip", "messages", "raft"};
+    static const char *const views[] = {"ranges", "votes", "gossip", "messages", "raft", "routing"};
     for (unsigned i = 0; i < ARRAY_LEN(views); i++) {
         if (strcmp(rest, views[i]) != 0) continue;
         live->shown |= 1U << i;
@@ -387,7 +387,19 @@ static enum status do_show(struct live *live, const char *rest, struct error *er
         live_view_look(live);
         return STATUS_OK;
     }
-    return error_set(error, STATUS_INVALID, "show ranges, votes, gossip, messages or raft");
+    return error_set(error, STATUS_INVALID,
+                     "show ranges, votes, gossip, messages, raft or routing");
+}
+
+static enum status do_votes(struct live *live, const char *rest, struct error *error) {
+    (void)rest;
+    if (!(live->shown & SHOW_VOTES))
+        return error_set(error, STATUS_INVALID, "votes are recorded only after show votes");
+    struct buf text = BUF_INIT;
+    live_print_votes(live, &text);
+    live_say(live, "", text.len > 0 ? buf_slice(&text) : SLICE_LITERAL("no votes"));
+    buf_deinit(&text);
+    return STATUS_OK;
 }
 
 static enum status look_inside(struct live *live, const char *rest,
@@ -500,7 +512,8 @@ enum status live_do(struct live *live, const char *line, struct error *error) {
                     {"draw", do_draw},       {"show", do_show},   {"versions", do_versions},
                     {"keys", do_keys},       {"cache", do_cache}, {"watch", do_watch},
                     {"cluster", do_cluster}, {"run", do_run},     {"=", do_expect},
-                    {"!=", do_forbid},       {"#", do_caption},   {"stop", do_stop}};
+                    {"!=", do_forbid},       {"#", do_caption},   {"stop", do_stop},
+                    {"votes", do_votes}};
     struct slice name = take_word(&line);
     /* An expectation is about what has been said since the command before it. The page watches at
      * moments of its own choosing. */

@@ -11,7 +11,8 @@
   const still = matchMedia("(prefers-reduced-motion: reduce)");
   const SEED = 7;
   const STATEMENT = /^(sql|pipe|repeat \d+) +([^\s@]+)(?:@(\S+))? *(.*)$/; // how, who, at which node, what
-  const TYPED_COMMAND = /^((crash|start|cut|heal|stop|run|skew|split|merge|move|transfer|draw|versions|keys|cache)\b(?!.*;)|(sql|pipe|repeat) |show (ranges|votes|gossip|messages|raft)$)/;
+  const TYPED_COMMAND = /^((crash|start|cut|heal|stop|run|skew|split|merge|move|transfer|draw|versions|keys|cache|votes)\b(?!.*;)|(sql|pipe|repeat) |show (ranges|votes|gossip|messages|raft|routing)$)/;
+  const REFUSAL = /: no$|rejected|WRONG_RANGE|NOT_LEADER|ERROR/; // of a message's label
   const HELP = `SQL goes to the node you chose. As another client: sql bob@2 BEGIN;
 crash 2 · start 2 · cut 1 3 · cut 1 · heal
 show raft · show ranges · show gossip · versions 1 · split /101/1/5
@@ -79,7 +80,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.step = 1;
       this.pending = []; // the lines of that step that are still to come
       this.ids = this.steps[0].lines.some((line) => /^cluster .*nodes=4/.test(line)) ? [1, 2, 3, 4] : [1, 2, 3];
-      this.labelled = this.steps[0].lines.some((line) => /^show (raft|votes)$/.test(line));
+      this.labelled = this.steps[0].lines.some((line) => /^show (raft|votes|routing)$/.test(line));
       this.slot = slots++;
       this.node = 1;
       this.history = [];
@@ -110,7 +111,10 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.stage = make("div", { class: "stage" }, make("div", { class: "caption" }, this.story, this.pace), nodes, this.links, this.table, key);
       this.say = make("p", {});
       this.go = make("button", { class: "go", type: "button", onclick: () => this.nextStep() }, "…");
-      this.hint = make("div", { class: "try" }, this.say, this.go);
+      // Invisible copies of all steps reserve the height of the tallest, so that no caption resizes the terminal.
+      const spacers = this.steps.slice(1).map((step) => make("div", { class: "spacer" },
+        make("p", {}, step.say), make("span", { class: "go", hidden: !step.lines.length }, this.commandsOf(step))));
+      this.hint = make("div", { class: "try" }, make("div", {}, this.say, this.go), ...spacers);
       this.out = make("div", { class: "out", role: "log", tabindex: "0", "aria-label": "Answers" });
       this.picks = this.ids.map((id) => make("button", { type: "button", "aria-pressed": String(id === 1), "aria-label": `Ask node ${id}`, onclick: () => { this.pick(id); this.input.focus(); } }, String(id)));
       this.input = make("input", {
@@ -123,7 +127,8 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
         make("span", { class: "mark", "aria-hidden": "true" }, "=>"), this.input, this.stop);
       this.terminal = make("div", { class: "terminal" }, this.out, line);
       this.log = make("pre", { class: "log", tabindex: "0" });
-      const details = make("details", { class: "said" }, make("summary", { class: "what" }, "The nodes' logs"), this.log);
+      const ontoggle = () => { this.log.scrollTop = this.log.scrollHeight; };
+      const details = make("details", { class: "said", ontoggle }, make("summary", { class: "what" }, "The nodes' logs"), this.log);
       const board = make("div", { class: "board" }, this.stage, make("div", { class: "desk" }, this.hint, this.terminal));
       this.root.replaceChildren(board, details, this.drawDashboard());
       this.root.classList.add("drawn");
@@ -134,6 +139,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.root.addEventListener("pointerdown", () => this.touch());
       this.root.addEventListener("keydown", () => this.touch());
       new ResizeObserver(() => this.placeWires()).observe(this.links);
+      new ResizeObserver(() => { this.out.scrollTop = this.out.scrollHeight; }).observe(this.out);
       new IntersectionObserver((entries) => { this.visible = entries[0].isIntersecting; this.wake(); }).observe(this.root);
     }
 
@@ -378,16 +384,14 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
 
     /* A dot takes as long as its message, but at normal pace no less than one can see. Behind a cut it waits. A label moves in
      * simulated time, so that it arrives when its message takes effect. With reduced motion, a message stands still near its
-     * receiver for that time. */
+     * receiver for that time. A labelled reply to a client has no link, so it stands above its sender. */
     showMessages(now) {
       for (const [number, from, to, sent, arrives, bytes, name] of this.state.messages) {
-        if (!from || !to || this.flying.has(number)) continue;
-        const wire = this.wires[`${Math.min(from, to)}${Math.max(from, to)}`];
         const label = arrives > this.state.ms && name, back = from > to;
-        const dot = make("g", { class: label ? "message label" : "message" }, make("circle", { r: label || bytes > 160 ? 4.5 : 2.5 }));
-        if (label) dot.append(make("text", { y: back ? 19 : -9 }, back ? `← ${label}` : `${label} →`));
-        dot.classList.toggle("no", /: no$|rejected/.test(label));
-        wire.dots.append(dot);
+        if (!from || !(to || label) || this.flying.has(number)) continue;
+        const wire = this.wires[`${Math.min(from, to)}${Math.max(from, to)}`];
+        const dot = wire ? this.drawDot(wire, label, back, bytes) : this.piles[from].item.appendChild(make("span", { class: "reply" }, `${label} → client`));
+        dot.classList.toggle("no", REFUSAL.test(label));
         const took = arrives < 0 ? 600 : Math.max((arrives - sent) / (this.slow ? SLOW_PACE : PACE), 280);
         this.flying.set(number, { wire, dot, back, label, born: label ? this.state.ms : now, took, arrives, held: arrives < 0 });
       }
@@ -395,15 +399,22 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       for (const [number, each] of this.flying) {
         let way = each.label ? (this.state.ms - each.born) / (each.arrives - each.born) : (now - each.born) / each.took;
         if (each.held && held.has(number)) way = Math.min(way, HELD_WAY);
-        if (way >= 1 || !each.wire.curve) {
+        if (way >= 1 || each.wire && !each.wire.curve) {
           each.dot.remove();
           this.flying.delete(number);
           continue;
         }
+        if (!each.wire) continue;
         if (still.matches) way = each.held ? HELD_WAY : STILL_WAY;
         const [x, y] = this.pointOn(each.wire.curve, each.back ? 1 - way : way);
         each.dot.setAttribute("transform", `translate(${x} ${y})`);
       }
+    }
+
+    drawDot(wire, label, back, bytes) {
+      const dot = make("g", { class: label ? "message label" : "message" }, make("circle", { r: label || bytes > 160 ? 4.5 : 2.5 }));
+      if (label) dot.append(make("text", { y: back ? 19 : -9 }, back ? `← ${label}` : `${label} →`));
+      return wire.dots.appendChild(dot);
     }
 
     showLog(text) {
@@ -540,15 +551,19 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
     }
 
     /* "crash leader" is shown as "crash 2", as long as node 2 leads. */
-    nameStep() {
-      const step = this.steps[this.step];
-      if (!step || this.playing) return;
+    commandsOf(step) {
       const named = (line) => {
         const [, how, who, , sql] = line.match(STATEMENT) || [];
         if (how) return (/^(\d|leader|follower|it|other)$/.test(who) ? "" : `${who}: `) + this.statement(how, sql);
         return this.state && /^(crash|start|cut|heal)\b/.test(line) ? this.plain(line) : line;
       };
-      const words = step.lines.filter((line) => !line.startsWith("=")).map(named).join("\n");
+      return step.lines.filter((line) => !line.startsWith("=")).map(named).join("\n");
+    }
+
+    nameStep() {
+      const step = this.steps[this.step];
+      if (!step || this.playing) return;
+      const words = this.commandsOf(step);
       if (this.go.textContent !== words) this.go.textContent = words;
     }
 

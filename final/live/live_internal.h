@@ -20,19 +20,29 @@
 enum { LIVE_FOUNDERS = 3, LIVE_NODES_MAX = 4, LIVE_SESSIONS = 6, LIVE_NAME_MAX = 16 };
 
 /* What `show` has turned on. */
-enum { SHOW_RANGES = 1, SHOW_VOTES = 2, SHOW_GOSSIP = 4, SHOW_MESSAGES = 8, SHOW_RAFT = 16 };
-enum { SHOW_LABELS = SHOW_VOTES | SHOW_RAFT, LIVE_LABELS = 32 };
+enum {
+    SHOW_RANGES = 1,
+    SHOW_VOTES = 2,
+    SHOW_GOSSIP = 4,
+    SHOW_MESSAGES = 8,
+    SHOW_RAFT = 16,
+    SHOW_ROUTING = 32
+};
+enum { SHOW_LABELS = SHOW_VOTES | SHOW_RAFT | SHOW_ROUTING, LIVE_LABELS = 32 };
 
 struct live_label {
     uint64_t number, from, to; /* as in its sim_message */
-    uint64_t request_id;       /* of a request for a range's vote; otherwise 0 */
+    enum { LABEL_OTHER, LABEL_RAFT, LABEL_VOTE_REQUEST, LABEL_VOTE, LABEL_READ } kind;
+    uint64_t request_id;     /* of a request whose reply gets a label; otherwise 0 */
+    uint64_t range;          /* of such a request, and of its reply */
+    hlc_timestamp timestamp; /* of a yes vote, and of a decision to commit; otherwise 0 */
     char text[32];
 };
 
 struct live_labels {
     struct live_label ring[LIVE_LABELS]; /* the latest */
     uint64_t count;
-    uint64_t decoded, newest; /* the highest message number before this event, and in it */
+    uint64_t decoded; /* the highest message number so far */
 };
 
 struct live_terminal {
@@ -117,6 +127,8 @@ static inline uint64_t live_leader(const struct live *live) {
 
 /* Says each line of `text`, behind "NAME: " unless the name is empty. */
 void live_say(struct live *live, const char *name, struct slice text);
+/* Lets expectations see a whole line, which the terminal does not show. */
+void live_terminal_hear(struct live *live, struct slice line);
 /* For the log of the simulation, with the terminal as its argument. */
 void live_terminal_log(void *arg, struct slice line);
 void live_terminal_expect(struct live *live, const char *text);
@@ -147,7 +159,10 @@ void live_errand_deinit(struct live_errand *errand);
 
 /* ---- live_labels.c --------------------------------------------------------------------------- */
 
+/* Labels the messages that the last event has sent, and reports them in the order of sending. */
 void live_labels_look(struct live *live);
+/* Appends a line with the latest vote of each range that has sent one recently. */
+void live_print_votes(const struct live *live, struct buf *out);
 /* Of the sim_message with that number; "" if it has none. */
 const char *live_label_of(const struct live *live, uint64_t number);
 

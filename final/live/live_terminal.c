@@ -3,7 +3,8 @@
  * A line "= TEXT" is met by the next line of the terminal or of the nodes' logs that has TEXT in
  * it, as whole words. A run of blanks counts as one, and "..." stands for anything. Lines that it
  * passes over are gone, so several expectations are met in their order. A line of the log that
- * meets one is repeated in the terminal, where the reader is looking.
+ * meets one is repeated in the terminal, where the reader is looking. Each labelled message is such
+ * a line too (live_labels.c), so the order of messages and answers can be expected.
  *
  * A line "!= TEXT" matches in the same way, and fails if such a line comes before the next
  * caption. */
@@ -82,6 +83,8 @@ void live_say(struct live *live, const char *name, struct slice text) {
         hear(&live->terminal, slice_from(buf_slice(out), start));
     }
 }
+
+void live_terminal_hear(struct live *live, struct slice line) { hear(&live->terminal, line); }
 
 void live_terminal_log(void *arg, struct slice line) {
     struct live_terminal *terminal = arg;

@@ -111,8 +111,8 @@
       this.play(true);
       for (this.budgetMs += ms; frames[this.position]?.wait <= this.budgetMs; this.position++) {
         this.budgetMs -= frames[this.position].wait;
-        this.apply(frames[this.position]);
         if (ms < Infinity && frames[this.position].sent?.some(([, , , , label]) => label)) this.budgetMs = 0; // time slows down from here
+        this.apply(frames[this.position]);
       }
       if (this.position === frames.length) this.budgetMs = 0;
       this.redraw();

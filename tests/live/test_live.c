@@ -291,16 +291,87 @@ TEST("1", 0, messages_of_an_election_are_labelled) {
     live_free(live);
 }
 
-TEST("1", 0, messages_of_two_phase_commit_are_labelled) {
+/* Nodes 1 and 2 each lead the range of one stone. */
+static struct live *with_two_ranges(void) {
     struct live *live = with_stones();
     answer(live, "split /101/1/2");
     answer(live, "transfer 16 1");
     answer(live, "transfer 17 2");
     say(live, "show votes");
+    return live;
+}
+
+TEST("1", 0, messages_of_two_phase_commit_are_labelled) {
+    struct live *live = with_two_ranges();
     say(live, "sql 3 UPDATE stones SET name = 'flint' &");
     expect_label(live, "\"PREPARE\"");
     expect_label(live, "\"vote: yes\"");
     expect_label(live, "\"DECIDE commit\"");
+    live_free(live);
+}
+
+/* Whether both lines are met, in this order, by a commit through node 3. */
+static bool commit_meets(struct live *live, const char *first, const char *second) {
+    answer(live, "sql 3 BEGIN; UPDATE stones SET name = 'flint'");
+    answer(live, "sql 3 COMMIT");
+    say(live, first);
+    if (!live_is_asking(live)) say(live, second);
+    bool met = !live_is_asking(live);
+    say(live, "stop");
+    return met;
+}
+
+TEST("1", 0, expectation_checks_the_order_of_messages_and_terminal_lines) {
+    struct live *live = with_two_ranges();
+    assert_true(commit_meets(live, "= node 3 -> node 1: PREPARE", "= range 16 has voted yes"));
+    assert_true(commit_meets(live, "= range 16 has voted yes", "= node 1 -> node 3: vote: yes"));
+    assert_false(commit_meets(live, "= node 1 -> node 3: vote: yes", "= range 16 has voted yes"));
+    live_free(live);
+}
+
+TEST("1", 0, reply_to_a_commit_is_reported_when_it_is_sent) {
+    struct live *live = with_two_ranges();
+    assert_true(commit_meets(live, "= node 3 -> client: COMMIT", "= DECIDE commit"));
+    assert_false(commit_meets(live, "= DECIDE commit", "= node 3 -> client: COMMIT"));
+    answer(live, "sql 3 BEGIN; UPDATE stones SET name = 'flint'");
+    say(live, "sql 3 COMMIT &");
+    answer(live, "= client: COMMIT");
+    assert_true(state_has(live, ",\"COMMIT\"]"));
+    live_free(live);
+}
+
+/* Copies the timestamp that follows `prefix` in the text. */
+static void timestamp_after(const char *text, const char *prefix, char out[static 32]) {
+    const char *found = strstr(text, prefix);
+    assert_non_null(found);
+    assert_int_equal(1, sscanf(found + strlen(prefix), "%31s", out));
+}
+
+TEST("1", 0, votes_show_two_timestamps_and_the_versions_get_the_later_one) {
+    struct live *live = with_two_ranges();
+    char left[32], right[32], version[32];
+    assert_string_equal("no votes\n", answer(live, "votes"));
+    for (int i = 0; i < 2; i++) {
+        answer(live, "sql 3 UPDATE stones SET name = 'flint'");
+        answer(live, "run 200");
+    }
+    const char *votes = answer(live, "votes");
+    timestamp_after(votes, "range 16, vote: yes @", left);
+    timestamp_after(votes, "range 17, vote: yes @", right);
+    assert_string_not_equal(left, right);
+    const char *versions = answer(live, "versions 3");
+    timestamp_after(versions, "/101/1/1 @", version);
+    assert_string_equal(strverscmp(left, right) > 0 ? left : right, version);
+    live_free(live);
+}
+
+TEST("1", 0, raft_messages_can_be_expected_but_are_not_printed) {
+    struct live *live = live_new(SEED);
+    say(live, "show raft");
+    say(live, "crash leader");
+    const char *said = answer(live, "= node ... -> node ...: vote?");
+    assert_null(strstr(said, LIVE_NOT_SEEN));
+    assert_null(strstr(said, "->"));
     live_free(live);
 }
 
