@@ -382,7 +382,7 @@ def build(docs, site, book, progress=lambda text: None):
     progress("checking links")
     problems = book_check.problems(site)
     progress(f"adding {len(book.linked_sources)} source files")
-    book_sources.write_pages(Path(site), book.linked_sources)
+    book_sources.write_pages(Path(site), book.linked_sources, book.pages, functools.cache(title_of))
     return warnings + problems
 
 

@@ -13,10 +13,11 @@ HEADING = re.compile(r'<h[1-3] id="([^"]*)">(.*?)</h[1-3]>', re.S)
 UNSEARCHED = re.compile(r'<a class="headerlink".*?</a>|<p class="crumb">.*?</p>|<div class="cairn-live".*?</div>'
                         r'|<summary>What the tests check</summary>.*?</details>', re.S)
 ROW = re.compile(r"<tr>\s*<td[^>]*>(.*?)</td>.*?</tr>", re.S)
+ASIDE = re.compile(r"<pre\b.*?</pre>|<details\b.*?(?:</details>|\Z)", re.S)  # a block of code, or a fold
 IDENTIFIER = re.compile(r"--[\w-]+|\w+_\w+|[0-9A-Z]{5}")  # a flag, a setting or function, or a SQLSTATE
 GLOSSARY = "chapters/glossary.md"
-KINDS = {"solution": r"/solutions/|/hints\.md$", "lesson": r"^chapters/[^/]+/\w-|/walkthrough/\d",
-         "manual": r"^final/docs/"}
+KINDS = {"solution": r"/solutions/|/mistakes/|/(hints|mistakes|solution)\.md$", "history": r"/changelog\.md$",
+         "lesson": r"^chapters/[^/]+/\w-|/walkthrough/\d", "manual": r"^final/docs/"}
 
 
 def address_of(page: str) -> str:
@@ -36,9 +37,14 @@ def split_sections(markup: str) -> list[tuple[str, str, str]]:
     return [(anchor, heading, body) for anchor, heading, body in sections if heading or plain(body)]
 
 
-def sections_of(markup: str) -> list[tuple[str, str, str]]:
-    """The anchor, heading and text of each section of a built page."""
-    return [(anchor, plain(heading), plain(body)) for anchor, heading, body in split_sections(markup)]
+def asides_of(body: str) -> list[tuple[int, int]]:
+    """Where each block of code and each fold begins and ends in the section's text."""
+    return [(len(plain(body[:aside.start()])), len(plain(body[:aside.end()]))) for aside in ASIDE.finditer(body)]
+
+
+def sections_of(markup: str) -> list[tuple[str, str, str, list[tuple[int, int]]]]:
+    """The anchor, heading, text and asides of each section of a built page."""
+    return [(anchor, plain(heading), plain(body), asides_of(body)) for anchor, heading, body in split_sections(markup)]
 
 
 def terms_of(cell: str) -> list[str]:

@@ -1,4 +1,5 @@
 """The book in a browser: its first screen, its width on a phone, and its search."""
+import glob
 import json
 import os
 import re
@@ -87,6 +88,23 @@ def search_puts_a_definition_before_its_mentions(site):
         return browser.complaints()
 
 
+def search_opens_at_an_explanation_and_not_at_code_a_fold_or_the_changelog(site):
+    with Browser() as browser:
+        browser.open(os.path.join(site, "index.html"))
+        for query, pages in (("snapshot", r"chapters/.*snapshots"), ("drain", r"final/docs/(commands|runbook)"),
+                             ("SKIP LOCKED", r"final/docs/(?!changelog)")):
+            browser.click(".open-search")
+            results = results_for(browser, query)
+            assert not any("Changelog" in result for result in results[:2]), (query, results[:2])
+            browser.script("document.querySelectorAll('mark.found').forEach((mark) => mark.className = '')")
+            browser.click(".search li a")
+            browser.wait("document.querySelector('mark.found')", f"a mark on {query}")
+            page, aside = browser.script("""return [location.pathname,
+                document.querySelector('mark.found').closest('pre, details')?.tagName]""")
+            assert re.search(pages, page) and not aside, (query, page, aside)
+        return browser.complaints()
+
+
 def a_search_result_opens_at_its_marked_match(site):
     shown = """const marks = [...document.querySelectorAll('mark.found')], box = marks[0].getBoundingClientRect();
         return [marks.map((mark) => mark.textContent).join(''),
@@ -139,10 +157,54 @@ def code_keeps_its_lines_on_the_screen_and_in_a_copy(site):
         browser.open(os.path.join(site, "lib", "env.h.html"))
         copied, lines = browser.script("""const code = document.querySelector('article pre > code');
             getSelection().selectAllChildren(code);
-            return [getSelection().toString(), code.children.length]""")
+            const rows = code.clientHeight / parseFloat(getComputedStyle(code).lineHeight);
+            return [getSelection().toString(), Math.round(rows) - 1]""")  # its padding is as high as a line
         with open("lib/env.h", encoding="utf-8") as file:
             source = file.read().splitlines()
         assert (copied.splitlines(), lines) == (source, len(source)), (lines, copied[:500])
+        return browser.complaints()
+
+
+def a_copy_button_copies_the_text_of_its_block(site):
+    blocks = "document.querySelectorAll('article :not(.transcript) > pre > code, article > pre > code')"
+    for width, pages in (1280, ["final/real-applications.html", "chapters/04-raft/1-elections.html"]), \
+            (390, ["final/real-applications.html"]):
+        with Browser(width, 844) as browser:
+            browser.call("/goog/cdp/execute", {"cmd": "Browser.grantPermissions",
+                                               "params": {"permissions": ["clipboardReadWrite"]}})
+            for page in pages:
+                browser.open(os.path.join(site, page))
+                texts = browser.script(f"""for (const fold of document.querySelectorAll('details')) fold.open = true;
+                    return [...{blocks}].map((code) => code.textContent)""")
+                assert any("\n" in text.strip() for text in texts), page
+                for number, text in enumerate(texts):
+                    if browser.script(f"return {blocks}[{number}].offsetHeight > innerHeight - 100"):
+                        continue  # the theme adds the button once the whole block is on the screen
+                    browser.script(f"{blocks}[{number}].scrollIntoView({{ block: 'center' }})")
+                    browser.wait(f"{blocks}[{number}].previousElementSibling?.matches('button')", "the copy button")
+                    browser.click("#" + browser.script(f"return {blocks}[{number}].parentElement.id") + " > button")
+                    copied = browser.script("return navigator.clipboard.readText()")
+                    assert copied == text, (page, copied[:300], text[:300])
+    return []
+
+
+def a_source_page_has_numbered_whole_lines_and_leads_to_its_chapter(site):
+    path, = glob.glob("chapters/04-raft/**/raft_election.c", recursive=True)
+    with open(path, encoding="utf-8") as file:
+        last = str(len(file.readlines()))
+    with Browser(390, 844) as browser:
+        browser.open(os.path.join(site, path + ".html"))
+        numbers, code = browser.script("""return ['article .numbers', 'article pre > code'].map((selector) => {
+            const element = document.querySelector(selector), range = new Range();
+            if (!element) return null;
+            range.selectNodeContents(element);
+            const { top, bottom } = range.getBoundingClientRect();
+            return { top, bottom, last: element.textContent.split('\\n').at(-1) };
+        })""")
+        assert numbers and numbers["last"] == last, (numbers, last)
+        assert all(abs(numbers[edge] - code[edge]) < 2 for edge in ("top", "bottom")), (numbers, code)
+        browser.click(".crumb a:last-of-type")
+        browser.wait("location.pathname.endsWith('chapters/04-raft/index.html')", "the chapter")
         return browser.complaints()
 
 
@@ -223,7 +285,8 @@ def code_has_enough_contrast_in_both_themes(site):
 TESTS = [first_screen_has_one_button_that_begins_the_course, every_page_fits_a_phone,
          search_puts_a_definition_before_its_mentions, a_table_in_a_transcript_keeps_its_columns_on_a_phone,
          a_tap_enlarges_a_diagram_on_a_phone, a_search_result_opens_at_its_marked_match,
-         every_search_result_has_an_excerpt,
+         every_search_result_has_an_excerpt, search_opens_at_an_explanation_and_not_at_code_a_fold_or_the_changelog,
+         a_copy_button_copies_the_text_of_its_block, a_source_page_has_numbered_whole_lines_and_leads_to_its_chapter,
          code_in_a_fold_wraps_with_its_indent_and_is_not_cut_off, only_a_page_of_the_course_becomes_the_readers_place,
          a_stacked_table_names_all_its_columns, code_keeps_its_lines_on_the_screen_and_in_a_copy,
          search_ranks_phrases_first_and_solutions_last, the_menu_shows_the_current_page,

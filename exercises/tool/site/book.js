@@ -42,28 +42,29 @@
     }
   }
 
-  /* A text, or a highlighted token such as a comment, in one piece for each of its lines. */
+  /* A text, or a highlighted token such as a comment, in pieces: each of its lines, and each line break. */
   function splitAtLines(node) {
     if (node.className === "columns") return [node];
-    return node.textContent.split(/(?<=\n)/).map((text) => Object.assign(node.cloneNode(), { textContent: text }));
+    return node.textContent.split(/(\n)/).filter(Boolean).map((text) => Object.assign(node.cloneNode(), { textContent: text }));
   }
 
-  /* Makes each line of code a block, so that it wraps to a little more than its own indent. */
+  /* Puts each line of code into a box, so that it wraps to a little more than its own indent. The boxes are inline, with the line
+   * breaks between them: after a block, a copy would get a second line break. A source file's page does not wrap. */
   function indentWrappedLines() {
-    for (const code of document.querySelectorAll("article pre > code:not(:has(.line))")) {
-      const blocks = [];
+    for (const code of document.querySelectorAll("article :not(.listing) > pre > code:not(:has(.line))")) {
+      const parts = [];
       let line = null;
       for (const part of [...code.childNodes].flatMap(splitAtLines)) {
-        if (part.className === "columns") {
-          blocks.push(part);
+        if (part.className === "columns" || part.textContent === "\n") {
+          parts.push(part);
+          line = null;
           continue;
         }
-        if (!line) blocks.push(line = Object.assign(document.createElement("span"), { className: "wraps" }));
+        if (!line) parts.push(line = Object.assign(document.createElement("span"), { className: "wraps" }));
         line.append(part);
-        if (part.textContent.endsWith("\n")) line = null;
       }
-      for (const block of blocks) block.style.setProperty("--indent", `${Math.min(block.textContent.search(/[^ ]|$/), INDENT_MAX_CH) + HANGING_CH}ch`);
-      code.replaceChildren(...blocks);
+      code.replaceChildren(...parts);
+      for (const box of code.querySelectorAll(".wraps")) box.style.setProperty("--indent", `${Math.min(box.textContent.search(/[^ ]|$/), INDENT_MAX_CH) + HANGING_CH}ch`);
     }
   }
 

@@ -1,7 +1,8 @@
 /* search.js - searches the index of book_search.py, which is loaded when the dialog first opens.
  *
  * A page matches if one of its sections has every word of the query. Pages that define the query come before those that only
- * mention it (see tierOf), and the number of mentions decides within a tier.
+ * mention it (see tierOf), and the number of mentions decides within a tier. A mention is weak if it lies in a block of code,
+ * in a fold, or inside a longer identifier. Weak ones count only on a page that has no others.
  *
  * A result's address names the text that matched, which the page then marks and scrolls to (see showMatch). */
 (() => {
@@ -10,6 +11,7 @@
   const RESULTS_MAX = 30, QUERY_MAX = 100, EXCERPT_BEFORE = 60, EXCERPT_LENGTH = 190;
   const FLAG_OR_SQLSTATE = /^\s*(--[a-z]|(sqlstate\s+)?(?=[a-z]{0,2}\d)[0-9a-z]{5}\s*$)/i;
   const OPERATOR = "[-+*/<>=~!@#%^&|?:]";
+  const KIND_BONUS = { lesson: 1.5, manual: 1 }; // 1 is worth twice as many mentions
   const UNSEARCHED = ".headerlink, .crumb, .cairn-live";
 
   const escaped = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
@@ -31,19 +33,30 @@
       .map((word) => new RegExp(`(?<!${OPERATOR})${escaped(word)}(?!${OPERATOR})`, "g"));
     const phrase = operators[0] ?? pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}"));
     const isLookUp = operators.length > 0 || FLAG_OR_SQLSTATE.test(query);
-    return { words: [...operators, ...stems.map(pattern)], phrase, term: operators.length ? null : stems.join(" ").toLowerCase(), isLookUp };
+    return { words: [...operators, ...stems.map(pattern)], phrase, term: operators.length ? null : stems.join(" ").toLowerCase(), isLookUp,
+      typed: new RegExp(escaped(query.trim()), "i"), isIdentifier: /\w_\w/.test(query) };
   }
 
   const count = (text, pattern) => text.match(pattern)?.length ?? 0;
 
+  /* The offsets of a section's mentions that are not weak. An identifier is at home in code, so none of its mentions is. */
+  function mentionsIn([, , text, asides], { phrase, isIdentifier }) {
+    const isWeak = ({ index, 0: match }) => text[index - 1] === "_" || text[index + match.length] === "_" ||
+      asides.some(([from, to]) => from <= index && index < to);
+    return [...text.matchAll(phrase)].filter((match) => isIdentifier || !isWeak(match)).map(({ index }) => index);
+  }
+
   /* The first of these that holds. */
-  function tierOf(page, { isLookUp, hasPhrase, inTitle, defines, introduces }) {
+  function tierOf(page, { isLookUp, hasPhrase, inTitle, inHeading, inProse, defines, introduces }) {
     const isManual = page.kind === "manual", isSolution = page.kind === "solution";
+    const explains = !isSolution && page.kind !== "history";
     return [
       isManual && isLookUp && defines, // the row of a flag or a SQLSTATE
       isManual && hasPhrase && (isLookUp || inTitle),
       introduces, // the lesson that the glossary names
       defines,
+      !isSolution && inTitle || explains && inHeading,
+      explains && inProse,
       !isSolution && hasPhrase,
       !isSolution,
       hasPhrase,
@@ -51,25 +64,30 @@
     ].findIndex(Boolean);
   }
 
-  function matchOf(page, { words, phrase, term, isLookUp }) {
+  function matchOf(page, patterns) {
+    const { words, phrase, term, isLookUp, typed } = patterns;
     const sections = page.sections.filter(([, heading, text]) => words.every((word) => `${heading} ${text}`.search(word) >= 0));
     if (!sections.length) return null;
-    const scores = sections.map(([, heading, text]) => 5 * count(heading, phrase) + count(text, phrase));
+    const headings = sections.map(([, heading]) => count(heading, phrase)), mentions = sections.map((each) => mentionsIn(each, patterns));
+    const inTitle = count(page.title, phrase) > 0, inHeading = headings.some(Boolean), inProse = mentions.some((each) => each.length);
+    const scores = sections.map(([, , text], i) => (inHeading || inProse ? 5 * headings[i] + mentions[i].length : count(text, phrase)));
     const total = scores.reduce((sum, score) => sum + score);
-    const inTitle = count(page.title, phrase) > 0;
-    const score = Math.log2(1 + (total || sections.length)) + (inTitle ? 4 : 0) + (page.kind === "lesson" ? 1.5 : 0);
+    const isExact = sections.some(([, heading, text]) => typed.test(`${heading} ${text}`)); // not just another form of its words
+    const score = Math.log2(1 + (total || sections.length)) + (inTitle ? 4 : 0) + (isExact ? 1 : 0) + (KIND_BONUS[page.kind] ?? 0);
     const isTerm = (name) => stemsOf(name).join(" ").toLowerCase() === term;
     const [defines, number, offset] = page.defines.find(([name]) => isTerm(name)) ?? [];
     const introduces = page.introduces.some(isTerm);
-    const tier = tierOf(page, { isLookUp, hasPhrase: total > 0, inTitle, defines, introduces });
-    const best = introduces && total ? scores.findIndex(Boolean) : scores.indexOf(Math.max(...scores));
-    const section = defines && !inTitle ? page.sections[number] : sections[best];
-    return { page, tier, score, section, offset: inTitle ? undefined : offset, marked: total ? phrase : words[0] };
+    const tier = tierOf(page, { isLookUp, hasPhrase: total > 0, inTitle, inHeading, inProse, defines, introduces });
+    const found = { page, tier, score, marked: total ? phrase : words[0] };
+    if (defines && !inTitle) return { ...found, section: page.sections[number], offset };
+    // A page that is about the query opens where its prose first uses it, and any other at its best section.
+    const best = (inTitle || introduces) && inProse ? mentions.findIndex((each) => each.length) : scores.indexOf(Math.max(...scores));
+    return { ...found, section: sections[best], mention: headings[best] ? undefined : mentions[best][0] };
   }
 
-  /* From the offset of a definition, or else from shortly before the first match. */
-  function excerpt(text, pattern, offset) {
-    const from = Math.max(0, text.search(pattern) - EXCERPT_BEFORE);
+  /* From the offset of a definition, or else from shortly before the mention or the first match. */
+  function excerpt(text, pattern, offset, mention) {
+    const from = Math.max(0, (mention ?? text.search(pattern)) - EXCERPT_BEFORE);
     const start = offset ?? (from && text.indexOf(" ", from) + 1);
     const parts = text.slice(start, start + EXCERPT_LENGTH).split(new RegExp(`(${pattern.source})`, "i"));
     return make("p", {}, start ? "… " : "", ...parts.map((part, i) => (i % 2 ? make("mark", {}, part) : part)), " …");
@@ -82,17 +100,17 @@
     return match ? new URLSearchParams({ mark: match[0], skip: whole.slice(0, match.index).split(match[0]).length - 1 }) : "";
   }
 
-  function result({ page, section, offset, marked }) {
+  function result({ page, section, offset, mention, marked }) {
     const [anchor, heading] = section, isTop = heading === page.sections[0][1];
     const text = page.sections.slice(page.sections.indexOf(section)).map(([, , each]) => each).find(Boolean) ?? heading;
-    const href = new URL(`../${page.address}?${locate(section, marked, offset)}${isTop ? "" : "#" + anchor}`, assets);
+    const href = new URL(`../${page.address}?${locate(section, marked, offset ?? mention)}${isTop ? "" : "#" + anchor}`, assets);
     const onclick = () => {
       dialog.close();
       const isLoaded = href.pathname === location.pathname && href.search === location.search;
       if (isLoaded) setTimeout(() => showMatch(anchor));
     };
     return make("li", {}, make("a", { href, onclick },
-      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text, marked, offset)));
+      make("small", {}, page.place), make("strong", {}, page.title), isTop ? "" : ` › ${heading}`, excerpt(text, marked, offset, mention)));
   }
 
   /* The text nodes of the page from this element on. */
