@@ -510,6 +510,21 @@ TEST("recovery.4", 2, search_goes_on_past_valid_and_invalid_batches) {
     teardown(&f);
 }
 
+TEST("recovery.4", 2, highest_synced_position_counts_wherever_its_batch_lies) {
+    struct fixture f;
+    setup(&f);
+    uint64_t second = one_batch(&f);
+    uint64_t third = craft_batch(&f, second, 2, second, "damaged");
+    uint64_t fourth = craft_batch(&f, third, 3, third, "written after the second was synced");
+    craft_batch(&f, fourth, 4, second, "names a lower position");
+    flip_byte(&f, 0, second + WAL_BATCH_HEADER_BYTES);
+    if (open_wal(&f) != STATUS_CORRUPT)
+        fail_msg("batch 2 is damaged, batch 3 shows that it was synced, and batch 4 does not; the "
+                 "log was not reported as corrupt. The highest synced position counts, not the "
+                 "last one");
+    teardown(&f);
+}
+
 TEST("recovery.5", 4, batch_that_does_not_follow_on_is_not_replayed) {
     struct fixture f;
     setup(&f);
