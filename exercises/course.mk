@@ -49,7 +49,7 @@ exercise_arguments = \
   $(call set_arguments,TRANSCRIPTS ALL) $(call given_arguments,STAGE SRC)
 $(EXERCISES) $(AUTHORING):
 	@$(TOOL) $@ $(exercise_arguments) \
-	  $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
+	  $(if $(filter timeline,$@),NODES=$(NODES) $(call set_arguments,ARGS)) $(if $(filter exam,$@),PORT=$(PORT))
 
 ## learn | make own-test | run the cmocka tests that you write in lesson 03.0; the first run creates their file
 own-test:

@@ -1,6 +1,6 @@
 /* node.c - chapter 06's node: a prompt on a simulated cluster.
  *
- *     node [--seed=N] [--nodes=N] [--log=LEVEL]
+ *     node [--seed=N] [--nodes=N] [--log=LEVEL] [--stale-reads]
  *     node --film=FILE [--seed=N] [--nodes=N]    plays the lines of its input (none: some of
  *                                                chance), for exercises/tool/film.py
  *     node --race=real|sim [--seed=N]            a hundred runs of race.h, and no prompt
@@ -38,6 +38,7 @@ struct node {
 static void open_lab(struct node *node) {
     struct sim_lab_options options = {.seed = node->history.seed,
                                       .nodes = node->history.nodes,
+                                      .stale_reads = node->history.stale_reads,
                                       .level = node->level,
                                       .out = &node->out};
     sim_lab_free(node->lab);
@@ -82,6 +83,7 @@ static void tell_film(struct node *node) {
     const struct sim_history *history = &node->history;
     buf_printf(&node->out, "to draw it: make timeline CH=06 SEED=%" PRIu64, history->seed);
     if (history->nodes != NODES_DEFAULT) buf_printf(&node->out, " NODES=%" PRIu64, history->nodes);
+    if (history->stale_reads) buf_append_string(&node->out, " ARGS=--stale-reads");
     for (size_t i = 0; i < history->count; i++)
         buf_printf(&node->out, "%s%s", i > 0 ? "; " : " STORY=\"", history->lines[i]);
     buf_append_string(&node->out, "\"\n");
@@ -253,10 +255,12 @@ static int make_film(struct node *node, const char *path) {
 static int usage(FILE *out, int exit_status) {
     fprintf(
         out,
-        "usage: node [--seed=N] [--nodes=N] [--log=LEVEL] [--race=KIND] [--film=FILE]\n"
+        "usage: node [--seed=N] [--nodes=N] [--log=LEVEL] [--stale-reads] [--race=KIND] "
+        "[--film=FILE]\n"
         "  --seed=%-7d determines all latencies and timeouts\n"
         "  --nodes=%-6d the number of nodes, at most %d\n"
         "  --log=error    what the nodes' logs show: debug, info, warn or error\n"
+        "  --stale-reads  plants a bug: every node answers reads from its own copy\n"
         "  --race=KIND    runs one small program a hundred times, on a real machine or a sim\n"
         "  --film=FILE    runs the commands on its input and records a trace for make timeline\n",
         SEED_DEFAULT, NODES_DEFAULT, SIM_LAB_NODES_MAX);
@@ -282,6 +286,8 @@ int main(int argc, char **argv) {
             race = argv[i] + strlen("--race=");
         else if (strncmp(argv[i], "--film=", 7) == 0)
             film = argv[i] + strlen("--film=");
+        else if (strcmp(argv[i], "--stale-reads") == 0)
+            node.history.stale_reads = true;
         else if (!parse_flag(&node, argv[i]))
             return usage(stderr, 2);
     }

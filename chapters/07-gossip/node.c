@@ -3,7 +3,8 @@
  *
  *     node --node-id=2 --port=9702 [--join=127.0.0.1:9701] [--locality=zone=a] [--period-ms=1000]
  *
- * It runs until it is interrupted. `make node CH=07` starts three.
+ * It runs until it is interrupted. `make node CH=07` starts three. `make run CH=07` starts the
+ * database, whose servers gossip in the same way (gossip_kv.h).
  *
  *     node --play       cores in memory that do what you tell them to (swim_play.h)
  *     node --naive      the same with rules that do not work (naive_gossip.h)
@@ -15,6 +16,7 @@
 
 #include "env_uv.h"
 #include "gossip.h"
+#include "gossip_kv.h"
 #include "leaderless_play.h"
 #include "line_editor.h"
 #include "naive_gossip.h"
@@ -153,6 +155,7 @@ static enum status serve(struct rpc_context *rpc, const struct options *options,
 int main(int argc, char **argv) {
     struct options options = {.period_ms = 1000};
     struct error error;
+    if (shell_is_requested(argc, argv)) return shell_main(&gossip_layer, argc, argv);
     if (argc == 2 && strcmp(argv[1], "--play") == 0) return play(false);
     if (argc == 2 && strcmp(argv[1], "--naive") == 0) return play(true);
     if (argc == 2 && strcmp(argv[1], "--leaderless") == 0) {

@@ -270,7 +270,8 @@ def block_next(page, _):
     title = next_title(Page(following))
     lines = [f"**Next: {link_to(Page(following), page, title)}{'' if title.endswith('?') else '.'}**", *skip_notice(page)]
     number = (page.chapter or "")[:2]
-    if page.path == route.lessons()[-1]:  # its transcripts run the learner's code
+    if page.path == route.lessons()[-1] or (route.ends_chapter(page.path) and number == "06"):
+        # Their transcripts run the learner's code, and `make run` has no simulator.
         lines[:0] = [f"    make test CH={number}   # this layer's tests", ""]
     elif route.ends_chapter(page.path) and number != "00":
         run = f"make run CH={number} {'PLAIN=1 ' if number == '02' else ''}MINE=1"  # 02 links only its plain module

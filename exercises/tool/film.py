@@ -418,13 +418,13 @@ def of_cores(chapter, seed, story):
                  **({"CAIRN_STORY": story} if story else {"CAIRN_SEED": seed}))
 
 
-def of_cluster(chapter, seed, story, nodes):
+def of_cluster(chapter, seed, story, nodes, flags=()):
     """Its node plays the commands: those of a prompt, or some of chance."""
     path = f"{WORK}/films/timeline/cluster.json"
     build([f"{chapter.name}/node"])
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    done = subprocess.run([f"{BUILD}/{chapter.name}/node", f"--film={path}", f"--seed={seed or 1}", f"--nodes={nodes}"], text=True,
-                          input="".join(f"{command.strip()}\n" for command in (story or "").split(";") if command.strip()),
+    done = subprocess.run([f"{BUILD}/{chapter.name}/node", f"--film={path}", f"--seed={seed or 1}", f"--nodes={nodes}", *flags],
+                          text=True, input="".join(f"{command.strip()}\n" for command in (story or "").split(";") if command.strip()),
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     if done.returncode != 0:
         raise Trouble(f"chapter {chapter.number} has no film of this:\n{done.stdout}")
@@ -434,13 +434,14 @@ def of_cluster(chapter, seed, story, nodes):
 def timeline(given):
     """`make timeline SEED=7`: the beginning of that history on the reference, as a page and as a picture for a lesson.
     STORY="e12 p1 a12": what these words mean says raft_search.h; NAME= is that of the files. With CH= of the simulated
-    cluster, a STORY is made of its prompt's commands: "run 1s; crash leader; run 1s"."""
+    cluster, a STORY is made of its prompt's commands: "run 1s; crash leader; run 1s", and ARGS are its flags."""
     seed, story = given.get("SEED"), given.get("STORY")
     if not story and not re.fullmatch(r"[0-9]+", seed or ""):
         raise Trouble('say which history: make timeline SEED=7, or STORY="e12 p1 a12 r21": node 2 elects node 1, which takes a\n'
                       "proposal and replicates it (tests/04-raft/raft_search.h lists the other events)")
     chapter = Chapter(given["CH"]) if given.get("CH") else next(chapter for chapter in map(Chapter, with_holes()) if suite_of(chapter))
-    film = of_cores(chapter, seed, story) if suite_of(chapter) else of_cluster(chapter, seed, story, given.get("NODES", 3))
+    film = of_cores(chapter, seed, story) if suite_of(chapter) else \
+        of_cluster(chapter, seed, story, given.get("NODES", 3), given.get("ARGS", "").split())
     if not film or not film.events:
         raise Trouble(f"nothing happens in {story or seed!r}")
     path = f"{BUILD}/timeline/{given.get('NAME') or seed or 'story'}"

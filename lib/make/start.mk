@@ -19,9 +19,9 @@ ifeq ($(RUN_NAME),)
   RUN_ARGUMENTS = cluster "$(BIN)" "$(call data_path,$(RUN_DIR))"
 else
   # make run CH=NN, or PLAIN=1, which without CH is 15-postgres.
-  # An optional chapter that adds no layer runs the node of an earlier one.
+  # A chapter that adds no layer, or no plain module, runs the node of an earlier one.
   RUNS.06      := 05
-  RUNS.07      := 05
+  RUNS.07      := $(if $(RUN_PLAIN),05)
   RUNS.16      := 15
   RUN_NUMBER   := $(firstword $(subst -, ,$(filter $(RUN_NAME) $(RUN_NAME)-%,$(CHAPTERS))))
   RUN_CHAPTER  := $(filter $(or $(RUNS.$(RUN_NUMBER)),$(RUN_NUMBER))-%,$(filter-out 00-%,$(CHAPTERS)))

@@ -130,6 +130,12 @@ static struct world_options everything(size_t nodes) {
 
 RANDOM_TEST("reads", 0, one_node_survives_all_faults_at_once) {
     TEST_LIMIT(60000);
+    struct world_options options = everything(1);
+    options.compact = 0;
+    run_seeds(options, 4000 * MS, 100);
+}
+RANDOM_TEST("snapshots", 0, one_node_that_compacts_its_log_survives_all_faults_at_once) {
+    TEST_LIMIT(60000);
     run_seeds(everything(1), 4000 * MS, 100);
 }
 RANDOM_TEST("snapshots", 0, three_nodes_survive_all_faults_at_once) {

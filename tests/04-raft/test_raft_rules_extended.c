@@ -251,6 +251,9 @@ PROPERTY_TEST("snapshots", 0, any_followers_get_their_snapshots_requested_repeat
 PROPERTY_TEST("snapshots", 0, any_report_about_a_snapshot_takes_effect_unless_it_is_stale, CASES) {
     struct drawn_node node;
     draw_node(&node, draw_chance(30) ? draw_role() : RAFT_LEADER, 1);
+    node.raft->applied = node.raft->commit;
+    note("it has applied its log up to the commit index, and compacted it");
+    raft_log_compact(&node.raft->log, node.raft->applied);
     struct progress *peer = &node.raft->quorum.peers[0];
     peer->state = draw_chance(40) ? (enum progress_state)draw_below(2) : PROGRESS_SNAPSHOT;
     expect_unchanged(&node);

@@ -1,32 +1,14 @@
-/* test_checkers_model.c - both checkers against a search through every order of a short history. */
+/* test_checkers_model.c - the linearizability checker against a search through every order of a
+ * short history. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "linearizable.h"
 #include "mem.h"
+#include "orders.h"
 #include "property.h"
-#include "serializable.h"
 
 enum { SHORT = 6, STEPS = 100000 };
-
-static void swap(size_t *order, size_t i, size_t j) {
-    size_t kept = order[i];
-    order[i] = order[j];
-    order[j] = kept;
-}
-
-/* Whether `is_legal` accepts a permutation of `order` that leaves the first `fixed` in place. */
-static bool has_order(size_t *order, size_t count, size_t fixed,
-                      bool (*is_legal)(const void *history, const size_t *order, size_t count),
-                      const void *history) {
-    bool found = fixed == count && is_legal(history, order, count);
-    for (size_t i = fixed; i < count && !found; i++) {
-        swap(order, fixed, i);
-        found = has_order(order, count, fixed + 1, is_legal, history);
-        swap(order, fixed, i);
-    }
-    return found;
-}
 
 /* A write that never took effect is the same as one that comes last. */
 static bool is_linearization(const void *history, const size_t *order, size_t count) {
@@ -104,68 +86,4 @@ RANDOM_TEST("consistency", 1,
     assert_int_equal(VERDICT_NO, linearizable(ops, 4, STEPS));
     ops[1].answered = KEY_OP_PENDING;
     assert_int_equal(VERDICT_YES, linearizable(ops, 4, STEPS));
-}
-
-/* ---- transactions --------------------------------------------------------------------------- */
-
-static const int lists[] = {0, 1, HISTORY_KEYS - 1};
-
-/* Runs the transactions one after the other, and compares what they read and leave. */
-static bool is_serial_order(const void *arg, const size_t *order, size_t count) {
-    const struct history *history = arg;
-    int lengths[HISTORY_KEYS] = {0};
-    uint64_t latest_begin = 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct history_txn *txn = &history->txns[order[i]];
-        if (txn->ended < latest_begin) return false;
-        if (txn->began > latest_begin) latest_begin = txn->began;
-        for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
-            int list = lists[l], before = lengths[list];
-            if (txn->appended[list] && history->lists[list][lengths[list]++] != (int)order[i])
-                return false;
-            if (txn->seen[list] >= 0 && txn->seen[list] != before &&
-                txn->seen[list] != lengths[list])
-                return false;
-        }
-    }
-    return true;
-}
-
-static void draw_list(struct history *history, int list) {
-    size_t writers[SHORT] = {0, 1, 2, 3, 4, 5}, length = draw_below(history->count + 1) % 4;
-    for (size_t i = 0; i < length; i++) {
-        swap(writers, i, i + draw_below(history->count - i));
-        history->lists[list][history->lengths[list]++] = (int)writers[i];
-        history->txns[writers[i]].appended[list] = true;
-        note("transaction %zu appends entry %zu of list %d", writers[i], i + 1, list);
-    }
-    for (size_t t = 0; t < history->count; t++) {
-        if (!draw_chance(25)) continue;
-        int seen = history->txns[t].seen[list] = (int)draw_below(length + 1);
-        history->txns[t].last_seen[list] = seen > 0 ? history->lists[list][seen - 1] : -1;
-        note("transaction %zu sees %d entries of list %d", t, seen, list);
-    }
-}
-
-PROPERTY_TEST("consistency", 4, a_history_is_serializable_if_one_of_all_its_orders_explains_it,
-              1000) {
-    struct history_txn txns[SHORT];
-    struct history history = {.txns = txns, .count = 1 + draw_below(SHORT - 1)};
-    size_t order[SHORT];
-    for (size_t t = 0; t < history.count; t++) {
-        txns[t] = (struct history_txn){.fate = FATE_COMMITTED, .began = draw_below(4)};
-        txns[t].ended = draw_chance(25) ? txns[t].began : 9;
-        for (int list = 0; list < HISTORY_KEYS; list++)
-            txns[t].seen[list] = txns[t].last_seen[list] = -1;
-        order[t] = t;
-        note("transaction %zu runs from %" PRIu64 " to %" PRIu64, t, txns[t].began, txns[t].ended);
-    }
-    for (size_t l = 0; l < ARRAY_LEN(lists); l++)
-        draw_list(&history, lists[l]);
-    const char *reason = history_check(&history);
-    if (has_order(order, history.count, 0, is_serial_order, &history))
-        assert_holds(4, reason == NULL, "a serial order exists, but the checker finds %s", reason);
-    else
-        assert_holds(4, reason != NULL, "no serial order exists, but the checker finds no cycle");
-    assert_holds(4, reason == NULL || strstr(reason, "cycle"), "tell_cycle was not called");
 }

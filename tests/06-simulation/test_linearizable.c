@@ -1,6 +1,8 @@
 /* Histories of one key, and whether they can be explained. Times are small numbers. */
 #include "linearizable.h"
 
+#include <string.h>
+
 #include "graded_seed.h"
 #include "harness.h"
 #include "prng.h"
@@ -52,6 +54,34 @@ TEST("consistency", 2, a_write_without_an_answer_may_happen_late_or_never) {
         "yes", JUDGE(put(1, 0, 10), put(2, 20, KEY_OP_PENDING), get(1, 90, 95), get(2, 96, 99)));
     assert_string_equal(
         "no", JUDGE(put(1, 0, 10), put(2, 20, KEY_OP_PENDING), get(2, 90, 95), get(1, 96, 99)));
+}
+
+TEST("consistency", 1, operations_with_equal_times_are_concurrent) {
+    if (strcmp("yes", JUDGE(put(1, 0, 10), get(0, 10, 20))) != 0)
+        fail_msg("put 1 is answered at 10, and a get that begins at 10 returns 0; the history was "
+                 "not accepted, although equal times count as concurrent");
+}
+
+TEST("consistency", 1, concurrent_writes_may_take_effect_in_either_order) {
+    for (uint64_t last = 1; last <= 2; last++) {
+        if (strcmp("yes", JUDGE(put(1, 0, 10), put(2, 0, 10), get(last, 20, 30))) != 0)
+            fail_msg("put 1 and put 2 are concurrent, and a later get returns %d; the history was "
+                     "not accepted. Both orders must be tried, although they leave the same set of "
+                     "operations done",
+                     (int)last);
+    }
+}
+
+TEST("consistency", 2, a_write_without_a_response_cannot_take_effect_before_its_invocation) {
+    if (strcmp("no", JUDGE(get(1, 0, 10), put(1, 20, KEY_OP_PENDING))) != 0)
+        fail_msg("a get from 0 to 10 returns 1, and put 1 begins at 20 and has no response; the "
+                 "history was not rejected, but no write takes effect before its invocation");
+}
+
+TEST("consistency", 1, a_read_without_a_response_need_not_be_placed) {
+    if (strcmp("yes", JUDGE(put(1, 0, 10), get(7, 20, KEY_OP_PENDING))) != 0)
+        fail_msg("a read without a response returned nothing, so its value means nothing; the "
+                 "history was not accepted");
 }
 
 TEST("consistency", 3, a_search_that_runs_out_of_steps_says_unknown) {

@@ -70,15 +70,12 @@ void raft_log_truncate(struct raft_log *log, uint64_t index) {
 }
 
 void raft_log_compact(struct raft_log *log, uint64_t index) {
-    uint64_t term = 0;
-    bool known = raft_log_term(log, index, &term);
-    assert(known);
-    if (!known) return;
+    if (index == log->start_index) return;
     size_t dropped = (size_t)(index - log->start_index);
+    log->start_term = raft_log_at(log, index)->term;
+    log->start_index = index;
     log->head += dropped;
     log->count -= dropped;
-    log->start_index = index;
-    log->start_term = term;
 }
 
 void raft_log_reset(struct raft_log *log, uint64_t index, uint64_t term) {

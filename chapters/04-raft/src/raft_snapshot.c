@@ -6,7 +6,7 @@
  * is, nothing is stored in it, and the node does not stand for election.
  *
  * Invariants
- *  1. Only what is applied leaves a log.
+ *  1. Only what is applied leaves a log, which remembers the index and term of the last such entry.
  *  2. A log that has the snapshot's last entry stays as it is.
  *  3. A node that installs a snapshot claims nothing of it yet, stores no entries, and does not
  *     stand for election.
@@ -28,14 +28,15 @@ enum status raft_on_compact(struct raft *raft, const struct raft_event *event,
 
 /* ---- leader --------------------------------------------------------------------------------- */
 
-/* The entry to send next, or the one before it, is compacted away, and the follower is there to get
- * a snapshot: it answers appends, or has just answered a probe. */
+/* Whether to start a transfer now: the follower's next entry has been discarded, no transfer to it
+ * is under way, and we are not waiting for its reply to a probe. */
 static bool needs_snapshot(const struct raft *raft, const struct progress *progress) {
     if (progress->next > raft->log.start_index) return false;
     return progress->state == PROGRESS_REPLICATE ||
            (progress->state == PROGRESS_PROBE && !progress->probe_sent);
 }
 
+/* Asks the shell to send the follower a snapshot, once. */
 static void request_snapshot(struct raft *raft, struct progress *progress,
                              struct raft_update *update) {
     assert(update->snapshot_to_count < RAFT_MAX_VOTERS);
@@ -63,9 +64,10 @@ static void remind_of_snapshot(struct raft *raft, struct progress *progress,
 }
 
 void raft_send_snapshots(struct raft *raft, struct raft_update *update) {
+    bool is_compacted = raft->log.start_index > 0;
     for (size_t i = 0; i < raft->quorum.peer_count; i++) {
         struct progress *progress = &raft->quorum.peers[i];
-        if (needs_snapshot(raft, progress))
+        if (is_compacted && needs_snapshot(raft, progress))
             request_snapshot(raft, progress, update);
         else if (progress->snapshot_index > 0 && raft_heartbeat_due(raft, progress))
             remind_of_snapshot(raft, progress, update);
@@ -152,15 +154,21 @@ bool raft_tick_meanwhile(struct raft *raft, const struct raft_event *event,
     return true;
 }
 
+/* The disk may still report a write to the old log, which says nothing about the new one. */
+static void restart_durable_index(struct raft *raft, uint64_t index) {
+    raft->durable.index = index;
+    raft->durable.term_floor = raft->term;
+}
+
 enum status raft_on_snapshot_installed(struct raft *raft, const struct raft_event *event,
                                        struct raft_update *update) {
     assert(raft->install.index > 0 && event->index == raft->install.index &&
            event->term == raft->install.term);
     raft_log_reset(&raft->log, event->index, event->term);
-    raft->commit = raft->applied = raft->durable.index = event->index;
-    raft->durable.term_floor = raft->term;
+    raft->commit = raft->applied = event->index;
+    restart_durable_index(raft, event->index);
     raft->install = (struct raft_install){0};
-    if (raft->leader == 0 || raft->role == RAFT_LEADER) return STATUS_OK;
+    if (raft->leader == 0) return STATUS_OK;
     struct raft_message *reply =
         raft_post_after_persist(raft, update, RAFT_MESSAGE_APPEND_REPLY, raft->leader);
     reply->match_index = event->index;

@@ -14,6 +14,7 @@ struct kv_machine {
     const struct group_node_parts *parts;
     struct replicator *replicator; /* NULL until the cluster is formed */
     struct kv_request *requests;   /* that are not answered */
+    bool has_stale_reads;
 };
 
 /* A call until its answer. */
@@ -181,7 +182,10 @@ static void on_barrier(struct read_barrier *barrier, enum status status) {
 static void start_read(struct kv_request *request) {
     request->barrier.done = on_barrier;
     request->barrier.arg = request;
-    request->kv->replicator->ops->read_barrier(request->kv->replicator, &request->barrier);
+    if (request->kv->has_stale_reads)
+        on_barrier(&request->barrier, STATUS_OK);
+    else
+        request->kv->replicator->ops->read_barrier(request->kv->replicator, &request->barrier);
 }
 
 /* ---- calls ----------------------------------------------------------------------------------- */
@@ -250,6 +254,12 @@ static void *kv_open(const struct group_node_parts *parts) {
     return kv;
 }
 
+static void *kv_open_with_stale_reads(const struct group_node_parts *parts) {
+    struct kv_machine *kv = kv_open(parts);
+    kv->has_stale_reads = true;
+    return kv;
+}
+
 static enum status kv_serve(void *machine, const struct group_node_parts *parts,
                             struct replicator *replicator, struct error *error) {
     (void)parts;
@@ -270,3 +280,6 @@ static void kv_close(void *machine) {
 
 const struct group_machine replicated_kv = {
     .ops = &machine_ops, .open = kv_open, .serve = kv_serve, .close = kv_close};
+
+const struct group_machine replicated_kv_with_stale_reads = {
+    .ops = &machine_ops, .open = kv_open_with_stale_reads, .serve = kv_serve, .close = kv_close};

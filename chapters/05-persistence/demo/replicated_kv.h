@@ -16,4 +16,8 @@
 /* For group_node_options. */
 extern const struct group_machine replicated_kv;
 
+/* The same with a deliberate bug, for consistency checkers to find: every node answers reads from
+ * its own copy, which violates invariant 2. */
+extern const struct group_machine replicated_kv_with_stale_reads;
+
 #endif

@@ -18,7 +18,8 @@ void sim_history_deinit(struct sim_history *history) {
     for (size_t i = 0; i < history->count; i++)
         mem_free(history->lines[i]);
     mem_free(history->lines);
-    *history = (struct sim_history){.seed = history->seed, .nodes = history->nodes};
+    *history = (struct sim_history){
+        .seed = history->seed, .nodes = history->nodes, .stale_reads = history->stale_reads};
 }
 
 /* ---- of chance ------------------------------------------------------------------------------ */
@@ -70,6 +71,7 @@ enum sim_lab_verdict sim_history_play(const struct sim_history *history, const s
     struct buf out = BUF_INIT;
     struct sim_lab_options options = {.seed = history->seed,
                                       .nodes = history->nodes,
+                                      .stale_reads = history->stale_reads,
                                       .level = LOG_ERROR,
                                       .out = &out,
                                       .film = film};

@@ -14,6 +14,7 @@
 
 struct sim_history {
     uint64_t seed, nodes;
+    bool stale_reads; /* as in sim_lab_options */
     char **lines;
     size_t count, capacity;
     enum sim_lab_verdict verdict; /* what the check says at its end, once it was played */

@@ -32,7 +32,7 @@ static void on_decision(void *arg, const struct raft_decision *decision) {
     lab->nodes[decision->node].vote_term = decision->term;
 }
 
-static void add_nodes(struct sim_lab *lab) {
+static void add_nodes(struct sim_lab *lab, const struct group_machine *state_machine) {
     for (uint64_t id = 1; id <= lab->node_count; id++) {
         struct lab_node *node = &lab->nodes[id];
         uint64_t machine = sim_add(lab->sim, &node_ops, &node->options);
@@ -46,7 +46,7 @@ static void add_nodes(struct sim_lab *lab) {
                                                     .join = lab->addresses,
                                                     .join_count = lab->node_count,
                                                     .log_segment_bytes = SEGMENT_BYTES,
-                                                    .machine = &replicated_kv,
+                                                    .machine = state_machine,
                                                     .listener = on_decision,
                                                     .listener_arg = lab};
     }
@@ -296,7 +296,7 @@ struct sim_lab *sim_lab_new(const struct sim_lab_options *options) {
     lab->film = options->film;
     lab->sim = sim_new(&(struct sim_options){.seed = options->seed, .log = log});
     lab->start_ns = sim_now_ns(lab->sim);
-    add_nodes(lab);
+    add_nodes(lab, options->stale_reads ? &replicated_kv_with_stale_reads : &replicated_kv);
     lab_client_open(lab);
     for (uint64_t id = 1; id <= lab->node_count; id++)
         sim_lab_start(lab, id);

@@ -22,7 +22,8 @@ struct sim_lab;
 
 struct sim_lab_options {
     uint64_t seed;
-    uint64_t nodes; /* 1 to SIM_LAB_NODES_MAX; 0: three */
+    uint64_t nodes;   /* 1 to SIM_LAB_NODES_MAX; 0: three */
+    bool stale_reads; /* plants a bug: every node answers reads from its own copy */
     enum log_level level;
     struct buf *out;  /* takes the lines, those of the nodes' log included; outlives the lab */
     struct buf *film; /* takes what sim_lab_film.c tells of each event; NULL: nobody watches */

@@ -14,7 +14,7 @@
  *  1. YES: there is an order in which each operation happens between its call and its answer, and
  *     each read returns what was written last. NO: there is none.
  *  2. A write without an answer may happen at any time after its call, or never.
- *  3. A search that gives up says UNKNOWN, never YES.
+ *  3. A search that gives up says UNKNOWN, never YES or NO.
  *
  * Pure. Any thread. */
 #ifndef CAIRN_LINEARIZABLE_H

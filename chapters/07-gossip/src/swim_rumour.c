@@ -32,16 +32,13 @@ static size_t freshest_rumours(const struct swim *swim, const struct swim_member
     return count;
 }
 
-size_t swim_gather_news(struct swim *swim, const struct swim_member *to,
-                        struct node_entry out[SWIM_NEWS_MAX]) {
+/* Stores the entries that a message to this member carries besides our own, and returns how many:
+ * its own entry if it has something to refute, and then the updates. */
+static size_t piggyback_updates(struct swim *swim, const struct swim_member *to,
+                                struct node_entry *out) {
     size_t count = 0;
-    /* Our own entry is in every message: that is how loads and objections set out. */
-    out[count++] = swim->self;
-    /* Whoever has something to object to hears it from us, however old the rumour is. */
-    if (to && to->entry.incarnation > 0 && (to->entry.health != NODE_ALIVE || to->is_behind))
-        out[count++] = to->entry;
-    /* Tellings are too few to be spent on the dead. */
-    if (to && to->entry.health == NODE_DEAD) return count;
+    if (to->entry.health != NODE_ALIVE) out[count++] = to->entry;
+    if (to->entry.health == NODE_DEAD) return count;
 
     struct swim_member *rumours[SWIM_RUMOURS_MAX + 1];
     size_t rumour_count = freshest_rumours(swim, to, rumours);
@@ -50,6 +47,25 @@ size_t swim_gather_news(struct swim *swim, const struct swim_member *to,
         rumours[i]->tellings_left--;
     }
     return count;
+}
+
+size_t swim_gather_news(struct swim *swim, const struct swim_member *to,
+                        struct node_entry out[SWIM_NEWS_MAX]) {
+    static const struct swim_member unknown = {.entry.health = NODE_ALIVE};
+    size_t count = 0;
+    /* Our own entry is in every message: that is how loads and refutations set out. */
+    out[count++] = swim->self;
+    if (!to) {
+        to = &unknown;
+    } else if (to->entry.incarnation == 0) {
+        /* We have never heard from it, so it has nothing to refute. */
+        if (to->entry.health == NODE_DEAD) return count;
+        to = &unknown;
+    } else if (to->is_behind && to->entry.health == NODE_ALIVE) {
+        /* It restarted before anybody suspected it, and must override its earlier entry. */
+        out[count++] = to->entry;
+    }
+    return count + piggyback_updates(swim, to, out + count);
 }
 
 /* ---- of ourselves --------------------------------------------------------------------------- */
@@ -91,22 +107,35 @@ static bool is_plausible(const struct swim *swim, const struct node_entry *rumou
     return rumour->incarnation > 0 && rumour->incarnation <= UINT32_MAX + swim->wall_ns / 1000000;
 }
 
+/* Clears a suspicion or a death. Does nothing to a member that is alive. */
+static void mark_alive(struct swim *swim, struct swim_member *member,
+                       const struct node_entry *rumour) {
+    if (member->entry.health == NODE_ALIVE) return;
+    if (member->entry.incarnation > 0) /* its first message refutes nothing */
+        swim_tell(swim, SWIM_ACQUITS, rumour->record.id, rumour->incarnation);
+    swim_acquit(member);
+}
+
+/* Starts the member's suspicion timeout, or restarts it. */
+static void mark_suspect(struct swim *swim, struct swim_member *member,
+                         const struct node_entry *rumour) {
+    if (member->entry.health == NODE_ALIVE)
+        swim_tell(swim, SWIM_HEARS_OF_SILENCE, rumour->record.id, rumour->incarnation);
+    swim_suspect(swim, member, swim->now_ns);
+}
+
 /* Decides the member's health by a rumour. The entry still has the incarnation that we knew. */
 static void judge(struct swim *swim, struct swim_member *member, const struct node_entry *rumour) {
     const struct node_entry *entry = &member->entry;
     if (rumour->incarnation < entry->incarnation) return;
     bool is_new_incarnation = rumour->incarnation > entry->incarnation;
     if (rumour->health == NODE_ALIVE) {
-        if (!is_new_incarnation || entry->health == NODE_ALIVE) return;
-        if (entry->incarnation > 0)
-            swim_tell(swim, SWIM_ACQUITS, entry->record.id, rumour->incarnation);
-        swim_acquit(member);
+        if (is_new_incarnation) mark_alive(swim, member, rumour);
     } else if (entry->health == NODE_ALIVE) {
-        swim_tell(swim, SWIM_HEARS_OF_SILENCE, entry->record.id, rumour->incarnation);
-        swim_suspect(swim, member, swim->now_ns);
+        mark_suspect(swim, member, rumour);
     } else if (entry->health == NODE_SUSPECT && is_new_incarnation) {
-        /* It has answered the suspicion that we knew of, and gets its time for this one. */
-        swim_suspect(swim, member, swim->now_ns);
+        /* It has refuted the suspicion that we knew of, and gets a full timeout for this one. */
+        mark_suspect(swim, member, rumour);
     }
 }
 
