@@ -14,6 +14,7 @@
 #include "clock_node.h"
 #include "cluster_commands.h"
 #include "co.h"
+#include "load_commands.h"
 #include "mem.h"
 #include "naive_ranges.h"
 #include "plain_commands.h"
@@ -402,6 +403,10 @@ const struct prompt_command sharding_commands[] = {
     {"merge", 3, 3, run_merge, merge_usage},
     {"move", 4, 4, run_move, move_usage},
     {"cache", 1, 1, run_cache, "cache                show this client's cached descriptors"},
+    {"load", 2, 2, load_command_run,
+     "load KIND            read the keys 000 to 999, such as in load skewed"},
+    {"autosplit", 1, 1, load_command_autosplit,
+     "autosplit            sample the last load, and split its busiest range"},
     {"status", 1, 1, run_status, NULL},
     {"isolate", 4, 4, run_isolate_and_put, NULL},
     {0},

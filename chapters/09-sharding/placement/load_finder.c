@@ -11,7 +11,8 @@ unsigned load_percent(const struct load_candidate *candidate, uint64_t commands)
 
 /* ---- counting ------------------------------------------------------------------------------- */
 
-/* A command lies left of the candidate, right of it, or across. */
+/* Counts a command as left of the candidate, right of it, or across. `first` is the command's
+ * lowest span, and `last` its highest. */
 static void count_for(struct load_candidate *candidate, const struct span *first,
                       const struct span *last) {
     struct span border = span_point(last->space, buf_slice(&candidate->key));

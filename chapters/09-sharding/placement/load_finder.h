@@ -8,9 +8,13 @@
  * commands, each candidate has them on one side. If keys ascend, a candidate is old as soon as it
  * is chosen, and all that follows lies on its right.
  *
- * Invariant, after those of range_commands.h
- *  5. A range is cut for its load only where each half is rid of a good share of the commands, and
+ * Invariants
+ *  1. A candidate counts each command exactly once: as left, right or across. Its own key belongs
+ *     to the right half.
+ *  2. A candidate is judged only after it has counted LOAD_COUNT_MIN commands.
+ *  3. A range is split only at a key where each half gets a substantial share of the commands, and
  *     few commands need both.
+ *  4. Of those keys, the finder chooses the most balanced.
  *
  * Pure. */
 #ifndef CAIRN_LOAD_FINDER_H

@@ -124,6 +124,7 @@ static enum status remove_entry(struct sql_row_writer *writer, uint32_t index,
                                 const struct sql_entry *entry, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
     enum entry_owner owner;
+    if (!entry->present) return STATUS_OK;
     TRY(find_owner(writer, index, entry, &owner, error));
     if (owner == OWNER_OTHER_ROW) return STATUS_OK;
     if (index > 0 && entry->unique && !writer->alone) vacate(writer, buf_slice(&entry->key));
@@ -137,16 +138,23 @@ static bool commit_asks(const struct sql_row_writer *writer, uint32_t index) {
     return writer->alone || writer->table->indexes[index].name == NULL;
 }
 
+/* Writes a new row's entry, or queues it for the flush. A unique entry never overwrites another.
+ * Unless the check may wait for the commit, the statement itself must report a duplicate. */
+static enum status write_entry(struct sql_row_writer *writer, const struct sql_entry *entry,
+                               bool may_check_at_commit, struct sql_error *error) {
+    struct slice key = buf_slice(&entry->key);
+    struct slice value = buf_slice(&entry->value);
+    if (!entry->unique) return put(writer, key, value, error);
+    if (may_check_at_commit) return put_new(writer, key, value, 0, error);
+    return put_later(writer, entry, error);
+}
+
 enum status sql_row_writer_insert_entry(struct sql_row_writer *writer, uint32_t index,
                                         const struct sql_datum *row, struct sql_error *error) {
     struct sql_entry *entry = &writer->after;
     TRY(sql_entry_make(&writer->entries, index, row, entry, error));
     if (!entry->present) return STATUS_OK;
-    struct slice key = buf_slice(&entry->key);
-    struct slice value = buf_slice(&entry->value);
-    if (!entry->unique) return put(writer, key, value, error);
-    if (commit_asks(writer, index)) return put_new(writer, key, value, 0, error);
-    return put_later(writer, entry, error);
+    return write_entry(writer, entry, commit_asks(writer, index), error);
 }
 
 enum status sql_row_writer_insert(struct sql_row_writer *writer, const struct sql_datum *row,
@@ -188,11 +196,12 @@ enum status sql_row_writer_update(struct sql_row_writer *writer, const struct sq
     return STATUS_OK;
 }
 
+/* Deletes the row's entry in every index. Stops at the first failure, and returns it. */
 enum status sql_row_writer_delete(struct sql_row_writer *writer, const struct sql_datum *row,
                                   struct sql_error *error) {
     for (uint32_t i = 0; i < writer->table->index_count; i++) {
         TRY(sql_entry_make(&writer->entries, i, row, &writer->before, error));
-        if (writer->before.present) TRY(remove_entry(writer, i, &writer->before, error));
+        TRY(remove_entry(writer, i, &writer->before, error));
     }
     return STATUS_OK;
 }

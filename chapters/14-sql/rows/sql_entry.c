@@ -4,6 +4,12 @@
 #include "sql_shards.h"
 #include "txn.h"
 
+/* An index on expressions is treated as an index on the columns of a row of their results. */
+struct computed_row {
+    struct sql_index index;
+    struct sql_datum *values; /* by column of the index */
+};
+
 /* What lies where in an index. */
 struct index_shape {
     struct row_field *fields; /* of the value, by column id */
@@ -12,6 +18,7 @@ struct index_shape {
     uint32_t field_count;
     struct sql_expr_state **exprs; /* by column of the index; NULL: a column of the table */
     struct sql_expr_state *predicate;
+    struct computed_row *computed; /* NULL unless one of `exprs` is set */
 };
 
 void sql_entry_deinit(struct sql_entry *entry) {
@@ -54,6 +61,20 @@ static void add_field(struct index_shape *shape, const struct sql_table_column *
     shape->in_key[at] = in_key && !shape->fields[at].keep_null;
 }
 
+static struct computed_row *computed_row_new(struct arena *arena, const struct sql_index *index) {
+    struct computed_row *computed = ARENA_NEW(arena, struct computed_row);
+    struct sql_index_column *columns =
+        ARENA_ARRAY(arena, struct sql_index_column, index->column_count);
+    for (uint32_t i = 0; i < index->column_count; i++) {
+        columns[i] = index->columns[i];
+        columns[i].column = i;
+    }
+    computed->index = *index;
+    computed->index.columns = columns;
+    computed->values = ARENA_ARRAY(arena, struct sql_datum, index->column_count);
+    return computed;
+}
+
 static void lay_out(struct index_shape *shape, struct arena *arena, const struct sql_table *table,
                     const struct sql_index *index) {
     bool rows = index->id == SQL_PRIMARY_INDEX_ID;
@@ -68,8 +89,9 @@ static void lay_out(struct index_shape *shape, struct arena *arena, const struct
     }
     shape->exprs = ARENA_ARRAY(arena, struct sql_expr_state *, index->column_count);
     for (uint32_t i = 0; i < index->column_count; i++) {
-        if (index->columns[i].bound != NULL)
-            shape->exprs[i] = sql_expr_state_new(arena, index->columns[i].bound);
+        if (index->columns[i].bound == NULL) continue;
+        shape->exprs[i] = sql_expr_state_new(arena, index->columns[i].bound);
+        if (shape->computed == NULL) shape->computed = computed_row_new(arena, index);
     }
     if (index->bound_predicate != NULL)
         shape->predicate = sql_expr_state_new(arena, index->bound_predicate);
@@ -117,27 +139,42 @@ static enum status compute(struct sql_entry_maker *maker, struct sql_expr_state 
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
+/* Appends the row's value for each column of the index to the entry's key, and sets out->unique.
+ * `out` is reused from one entry to the next. */
+static void put_indexed_values(const struct sql_index *index, const struct sql_datum *row,
+                               struct sql_entry *out) {
+    out->unique = index->unique;
+    for (uint32_t i = 0; i < index->column_count; i++) {
+        const struct sql_index_column *column = &index->columns[i];
+        const struct sql_datum *value = &row[column->column];
+        struct row_order order = {column->descending, column->nulls_first};
+        if (value->is_null) out->unique = false;
+        row_key_put_ordered(&out->key, value, order);
+    }
+}
+
+/* The same for any index of the table. Its columns may be expressions, which can fail. */
 static enum status put_columns(struct sql_entry_maker *maker, uint32_t number,
                                const struct sql_datum *row, struct sql_entry *out,
                                struct sql_error *error) {
     const struct sql_index *index = &maker->table->indexes[number];
-    out->unique = index->unique;
-    for (uint32_t i = 0; i < index->column_count; i++) {
-        const struct sql_index_column *column = &index->columns[i];
-        struct sql_expr_state *expr = maker->shapes[number].exprs[i];
-        struct sql_datum value;
-        if (expr == NULL) {
-            value = row[column->column];
-        } else {
-            TRY(compute(maker, expr, row, &value, error));
+    const struct index_shape *shape = &maker->shapes[number];
+    struct computed_row *computed = shape->computed;
+    if (computed != NULL) {
+        for (uint32_t i = 0; i < index->column_count; i++) {
+            if (shape->exprs[i] == NULL)
+                computed->values[i] = row[index->columns[i].column];
+            else
+                TRY(compute(maker, shape->exprs[i], row, &computed->values[i], error));
         }
-        if (value.is_null) out->unique = false;
-        row_key_put_ordered(&out->key, &value,
-                            (struct row_order){column->descending, column->nulls_first});
+        index = &computed->index;
+        row = computed->values;
     }
+    put_indexed_values(index, row, out);
     return STATUS_OK;
 }
 
+/* Adds the row's primary key to a secondary entry, whose key ends with the indexed values. */
 static void put_row_key(const struct sql_table *table, const struct sql_datum *row,
                         struct sql_entry *out) {
     struct buf row_key = BUF_INIT;
