@@ -87,7 +87,7 @@ static void expect_counted(const char *command, const char *side) {
     touch(50);
 }
 
-TEST("splitting.1", 0, the_candidate_itself_belongs_to_the_right_half) {
+TEST("splitting.1", 1, the_candidate_itself_belongs_to_the_right_half) {
     touch(50);
     touch(49);
     expect_counted("a command for the key 49", "left");
@@ -98,7 +98,7 @@ TEST("splitting.1", 0, the_candidate_itself_belongs_to_the_right_half) {
     load_finder_clear(&finder);
 }
 
-TEST("splitting.1", 0, a_command_with_keys_on_both_sides_is_across) {
+TEST("splitting.1", 1, a_command_with_keys_on_both_sides_is_across) {
     touch(50);
     touch_both(10, 90);
     expect_counted("a command for the keys 10 and 90", "across");
@@ -122,16 +122,21 @@ static void expect_judged(unsigned left, unsigned right, unsigned across,
                  right, across, name_of(verdict), name_of(expected));
 }
 
-TEST("splitting.2", 5, a_candidate_needs_a_hundred_commands_and_three_in_ten_on_each_side) {
+TEST("splitting.2", 2, a_candidate_needs_a_hundred_commands) {
     expect_judged(50, 49, 0, LOAD_TOO_LITTLE);
     expect_judged(0, 0, 0, LOAD_TOO_LITTLE);
     expect_judged(50, 50, 0, LOAD_DIVIDES);
+    expect_judged(49, 49, 2, LOAD_DIVIDES);
+}
+
+TEST("splitting.2", 3, a_candidate_needs_three_commands_in_ten_on_each_side) {
     expect_judged(700, 300, 0, LOAD_DIVIDES);
     expect_judged(290, 710, 0, LOAD_ONE_SIDED);
     expect_judged(710, 290, 0, LOAD_ONE_SIDED);
+    expect_judged(700, 270, 30, LOAD_DIVIDES);
 }
 
-TEST("splitting.2", 5, a_candidate_may_have_one_command_in_twenty_across) {
+TEST("splitting.2", 3, a_candidate_may_have_one_command_in_twenty_across) {
     expect_judged(475, 475, 50, LOAD_DIVIDES);
     expect_judged(470, 470, 60, LOAD_ENTANGLED);
     expect_judged(100, 100, 800, LOAD_ENTANGLED);
@@ -140,7 +145,7 @@ TEST("splitting.2", 5, a_candidate_may_have_one_command_in_twenty_across) {
 
 /* ---- all candidates ------------------------------------------------------------------------- */
 
-TEST("splitting.3", 5, an_even_load_is_cut_near_the_middle) {
+TEST("splitting.3", 4, an_even_load_is_cut_near_the_middle) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         begin(seed);
         for (int i = 0; i < COMMANDS; i++)
@@ -149,14 +154,14 @@ TEST("splitting.3", 5, an_even_load_is_cut_near_the_middle) {
     }
 }
 
-TEST("splitting.3", 5, the_cut_halves_the_commands_and_not_the_keys) {
+TEST("splitting.3", 4, the_cut_halves_the_commands_and_not_the_keys) {
     begin(1);
     for (int i = 0; i < COMMANDS; i++)
         touch(i % 10 == 0 ? any_below(KEYS) : 9000 + any_below(100));
     expect_cut(9030, 9060);
 }
 
-TEST("splitting.3", 5, one_hot_key_is_not_cut_and_two_are_parted) {
+TEST("splitting.3", 3, one_hot_key_is_not_cut_and_two_are_parted) {
     begin(1);
     for (int i = 0; i < COMMANDS; i++)
         touch(i % 10 == 0 ? any_below(KEYS) : 5000);
@@ -166,7 +171,7 @@ TEST("splitting.3", 5, one_hot_key_is_not_cut_and_two_are_parted) {
     expect_cut(8, 8);
 }
 
-TEST("splitting.3", 5, keys_that_ascend_or_descend_are_not_cut) {
+TEST("splitting.3", 3, keys_that_ascend_or_descend_are_not_cut) {
     begin(1);
     for (uint32_t i = 0; i < COMMANDS; i++)
         touch(i + any_below(64)); /* many clients overtake each other */
@@ -177,7 +182,7 @@ TEST("splitting.3", 5, keys_that_ascend_or_descend_are_not_cut) {
 }
 
 /* As in TPC-B: an account, a teller and a branch are locked, and then committed together. */
-TEST("splitting.3", 5, rows_that_are_committed_together_are_not_parted) {
+TEST("splitting.3", 3, rows_that_are_committed_together_are_not_parted) {
     begin(1);
     for (int i = 0; i < COMMANDS / 4; i++) {
         uint32_t account = any_below(KEYS), teller = KEYS + any_below(10), branch = 2 * KEYS;
@@ -189,7 +194,7 @@ TEST("splitting.3", 5, rows_that_are_committed_together_are_not_parted) {
     expect_no_cut(LOAD_ENTANGLED);
 }
 
-TEST("splitting.3", 5, transactions_that_keep_to_their_own_rows_are_cut_between_them) {
+TEST("splitting.3", 3, transactions_that_keep_to_their_own_rows_are_cut_between_them) {
     begin(1);
     for (int i = 0; i < COMMANDS; i++) {
         uint32_t first = 1000 * any_below(2);
@@ -198,7 +203,7 @@ TEST("splitting.3", 5, transactions_that_keep_to_their_own_rows_are_cut_between_
     expect_cut(1000, 1000);
 }
 
-TEST("splitting.3", 5, short_scans_are_cut_and_long_ones_are_not) {
+TEST("splitting.3", 3, short_scans_are_cut_and_long_ones_are_not) {
     begin(1);
     for (int i = 0; i < COMMANDS; i++) {
         uint32_t start = any_below(2);
@@ -210,7 +215,7 @@ TEST("splitting.3", 5, short_scans_are_cut_and_long_ones_are_not) {
     expect_no_cut(LOAD_ENTANGLED);
 }
 
-TEST("splitting.3", 5, a_few_commands_decide_nothing) {
+TEST("splitting.3", 2, a_few_commands_decide_nothing) {
     begin(1);
     expect_no_cut(LOAD_TOO_LITTLE);
     for (int i = 0; i < LOAD_COUNT_MIN; i++)

@@ -19,13 +19,13 @@ static struct span span_of(size_t low, size_t high) {
     return span;
 }
 
-EXHAUSTIVE_TEST("splitting.1", 0, every_command_counts_once_on_the_side_where_its_keys_are) {
+EXHAUSTIVE_TEST("splitting.1", 1, every_command_counts_once_on_the_side_where_its_keys_are) {
     struct load_finder finder = {.candidates = {{.left = 10, .right = 10, .across = 10}},
                                  .count = 1};
     const struct load_candidate *candidate = &finder.candidates[0];
     size_t key = draw_below(KEYS), low = draw_below(KEYS), high = low + draw_below(KEYS + 1 - low);
     buf_append_slice(&finder.candidates[0].key, slice_of_string(keys[key]));
-    note("the candidate %s has counted 10 / 10 / 10, and a command has", keys[key]);
+    note("the candidate %s has counted 10 / 10 / 10, and a command in space 3 has", keys[key]);
     struct span first = span_of(low, high), last = first;
     size_t end = high + first.point; /* of the command's keys */
     if (end < KEYS && draw_bool()) {
@@ -35,13 +35,13 @@ EXHAUSTIVE_TEST("splitting.1", 0, every_command_counts_once_on_the_side_where_it
         end = high + last.point;
     }
     load_finder_count(&finder, &first, &last);
-    assert_model(0, 10 + (end <= key), candidate->left);
-    assert_model(0, 10 + (low >= key), candidate->right);
-    assert_model(0, 10 + (low < key && key < end), candidate->across);
+    assert_model(1, 10 + (end <= key), candidate->left);
+    assert_model(1, 10 + (low >= key), candidate->right);
+    assert_model(1, 10 + (low < key && key < end), candidate->across);
     load_finder_clear(&finder);
 }
 
-RANDOM_TEST("splitting.1", 0,
+RANDOM_TEST("splitting.1", 1,
             the_commands_of_the_worked_trace_leave_the_counts_that_the_lesson_shows) {
     static const size_t commands[][2] = {{1, 1}, {0, 0}, {3, 3}, {1, 1}, {0, 1}};
     static const uint64_t counts[][3] = {{1, 2, 1}, {0, 3, 0}, {2, 0, 0}};
@@ -52,9 +52,9 @@ RANDOM_TEST("splitting.1", 0,
         load_finder_count(&finder, &first, &last);
     }
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
-        assert_model(0, counts[i][0], finder.candidates[i].left);
-        assert_model(0, counts[i][1], finder.candidates[i].right);
-        assert_model(0, counts[i][2], finder.candidates[i].across);
+        assert_model(1, counts[i][0], finder.candidates[i].left);
+        assert_model(1, counts[i][1], finder.candidates[i].right);
+        assert_model(1, counts[i][2], finder.candidates[i].across);
     }
     load_finder_clear(&finder);
 }
@@ -81,7 +81,7 @@ static enum load_verdict draw_candidate(struct load_candidate *candidate, uint64
     return *side + across < 30 ? LOAD_ONE_SIDED : across > 5 ? LOAD_ENTANGLED : LOAD_DIVIDES;
 }
 
-PROPERTY_TEST("splitting.2", 5, a_candidate_gets_the_first_verdict_that_applies, 1500) {
+PROPERTY_TEST("splitting.2", 3, a_candidate_gets_the_first_verdict_that_applies, 1500) {
     struct load_candidate candidate;
     uint64_t side;
     enum load_verdict expected = draw_candidate(&candidate, &side);
@@ -89,7 +89,7 @@ PROPERTY_TEST("splitting.2", 5, a_candidate_gets_the_first_verdict_that_applies,
     assert_string_equal(verdicts[expected], verdict);
 }
 
-PROPERTY_TEST("splitting.3", 5, a_finder_reports_its_highest_verdict_and_its_most_balanced_key,
+PROPERTY_TEST("splitting.3", 0, a_finder_reports_its_highest_verdict_and_its_most_balanced_key,
               500) {
     struct load_finder finder = {0};
     const struct load_candidate *best = &finder.candidates[LOAD_CANDIDATES - 1];
@@ -103,12 +103,12 @@ PROPERTY_TEST("splitting.3", 5, a_finder_reports_its_highest_verdict_and_its_mos
     note("load_finder_judge(&finder, &best)");
     const char *verdict = verdicts[load_finder_judge(&finder, &best)];
     assert_string_equal(verdicts[highest], verdict);
-    assert_holds(5, (best != NULL) == (highest == LOAD_DIVIDES), "*best should %sbe NULL",
+    assert_holds(3, (best != NULL) == (highest == LOAD_DIVIDES), "*best should %sbe NULL",
                  best ? "" : "not ");
     if (best == NULL) return;
     /* The margin admits a measure of balance that ignores the commands across. */
     size_t i = (size_t)(best - finder.candidates);
-    assert_holds(5, i < finder.count && each[i] == LOAD_DIVIDES && sides[i] + 2 >= best_side,
+    assert_holds(4, i < finder.count && each[i] == LOAD_DIVIDES && sides[i] + 2 >= best_side,
                  "*best is candidate %zu, but one that divides the load has %" PRIu64
                  " percent on its smaller side",
                  i + 1, best_side);

@@ -190,6 +190,25 @@ EXHAUSTIVE_TEST("router.6", 0, a_final_answer_is_not_retried) {
     close_script();
 }
 
+/* The coroutine is cancelled during its first attempt, so the pause after it fails. */
+static enum status send_and_cancel(struct shard_router *router, uint64_t node,
+                                   const struct shard_command *command, struct shard_reply *reply,
+                                   struct error *error) {
+    if (calls == 0) co_cancel(co_self());
+    return send_to_script(router, node, command, reply, error);
+}
+
+TEST("router.6", 0, a_cancelled_router_makes_no_further_attempt) {
+    open_script();
+    client->router.send = send_and_cancel;
+    all_answer(STATUS_BUSY);
+    enum status status = route(get_of("pear"));
+    assert_holds(0, calls == 1, "co_sleep has failed with CANCELLED, but %u more attempts followed",
+                 calls - 1);
+    assert_holds(0, status != STATUS_OK, "no node has served the command, but it ends with OK");
+    close_script();
+}
+
 /* ---- concurrent clients --------------------------------------------------------------------- */
 
 enum { KEY_COUNT = 12, WORKERS = SHARD_CLIENTS_MAX - 2, TICKS = 400 };

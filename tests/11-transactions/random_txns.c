@@ -93,10 +93,8 @@ static enum status append(struct client *client, struct txn *txn, struct history
 }
 
 /* Every list of a range, those that are not there included: phantoms would show. */
-static enum status scan_lists(struct client *client, struct txn *txn, struct history_txn *record) {
-    int from = (int)prng_below(&client->prng, HISTORY_KEYS);
-    int to = from + (int)prng_below(&client->prng, 5);
-    if (to >= HISTORY_KEYS) to = HISTORY_KEYS - 1;
+static enum status scan_between(struct client *client, struct txn *txn, struct history_txn *record,
+                                int from, int to) {
     char start[4], end[4];
     name_key(from, start);
     name_key(to, end);
@@ -123,6 +121,19 @@ static enum status scan_lists(struct client *client, struct txn *txn, struct his
     }
     txn_scan_close(cursor);
     return status;
+}
+
+static enum status scan_lists(struct client *client, struct txn *txn, struct history_txn *record) {
+    int from = (int)prng_below(&client->prng, HISTORY_KEYS);
+    int to = from + (int)prng_below(&client->prng, 5);
+    return scan_between(client, txn, record, from, to < HISTORY_KEYS ? to : HISTORY_KEYS - 1);
+}
+
+/* If two such transactions overlap and both commit, each has inserted a phantom for the other. */
+static enum status scan_then_insert(struct client *client, struct txn *txn,
+                                    struct history_txn *record, size_t number) {
+    TRY(scan_between(client, txn, record, 0, HISTORY_KEYS));
+    return append(client, txn, record, (int)(number % HISTORY_KEYS), number);
 }
 
 static enum status run_operations(struct client *client, struct txn *txn,
@@ -156,7 +167,9 @@ static void run_one(struct client *client) {
     struct history_txn *record = &world->txns[number];
     *record = plain(++world->clock, 0);
     struct txn *txn = node_begin(&world->node);
-    enum status status = run_operations(client, txn, record, number);
+    enum status status = world->plan->scans_then_inserts
+                             ? scan_then_insert(client, txn, record, number)
+                             : run_operations(client, txn, record, number);
     if (status == STATUS_OK && prng_below(&client->prng, 10) > 0)
         status = txn_commit(txn, NULL);
     else if (status == STATUS_OK)

@@ -11,6 +11,7 @@ struct random_txns {
     const char *step; /* of the test: it names the film */
     int clients, txns_each;
     bool scans;               /* else they read by key only */
+    bool scans_then_inserts;  /* each scans all lists, and then appends to one of its own */
     bool faults;              /* leaders are deposed */
     bool cuts;                /* ranges are split and merged */
     bool collects;            /* old versions go */

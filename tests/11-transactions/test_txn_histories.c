@@ -7,7 +7,7 @@
 #include "harness.h"
 #include "random_txns.h"
 
-enum { CLIENTS = 6, TXNS_EACH = 5, SEEDS = 30, SEEDS_FOR_A_FILM = 200 };
+enum { CLIENTS = 6, TXNS_EACH = 5, SEEDS = 30, SEEDS_FOR_A_FILM = 200, SEEDS_OF_TWO_DOCTORS = 5 };
 
 static void try_histories(struct random_txns plan) {
     TEST_LIMIT(60000);
@@ -42,6 +42,13 @@ RANDOM_TEST("coordinator", 0, random_transactions_survive_lost_messages_and_depo
 }
 
 RANDOM_TEST("phantoms", 1, random_transactions_that_scan_meet_no_phantoms) {
+    /* The plainest case comes first, so that it becomes the film. */
+    struct random_txns two_doctors = {
+        .step = "phantoms", .clients = 2, .txns_each = 1, .scans_then_inserts = true};
+    for (uint64_t seed = 1; seed <= SEEDS_OF_TWO_DOCTORS; seed++) {
+        two_doctors.node.seed = graded_seed(seed);
+        random_txns_run(&two_doctors);
+    }
     try_histories(
         (struct random_txns){.step = "phantoms", .scans = true, .node = {.borders = {"kg"}}});
 }

@@ -58,7 +58,7 @@ static void expect_half(const struct range_descriptor *half, const char *start, 
                  (int)half->id, (int)half->epoch, (int)old_epoch);
 }
 
-TEST("splitting.4", 4, the_halves_meet_at_the_key_and_are_newer_than_the_whole) {
+TEST("3", 4, the_halves_meet_at_the_key_and_are_newer_than_the_whole) {
     struct world *world = one_range(1);
     struct arena arena;
     arena_init(&arena, 0);
@@ -75,7 +75,7 @@ TEST("splitting.4", 4, the_halves_meet_at_the_key_and_are_newer_than_the_whole) 
     world_close(world);
 }
 
-TEST("splitting.4", 0, both_halves_serve_their_keys_on_every_node) {
+TEST("3", 0, both_halves_serve_their_keys_on_every_node) {
     struct world *world = one_range(2);
     struct client *client = &world->clients[0];
     write_all_keys(world);
@@ -92,7 +92,7 @@ TEST("splitting.4", 0, both_halves_serve_their_keys_on_every_node) {
     world_close(world);
 }
 
-TEST("splitting.4", 0, the_new_range_inherits_what_the_old_one_keeps_beside_its_data) {
+TEST("3", 0, the_new_range_inherits_what_the_old_one_keeps_beside_its_data) {
     struct world *world = one_range(3);
     struct buf key = BUF_INIT, value = BUF_INIT;
     struct write_batch batch;
@@ -113,7 +113,7 @@ TEST("splitting.4", 0, the_new_range_inherits_what_the_old_one_keeps_beside_its_
     world_close(world);
 }
 
-TEST("splitting.4", 0, a_new_range_that_nobody_has_written_to_comes_back_after_a_restart) {
+TEST("3", 0, a_new_range_that_nobody_has_written_to_comes_back_after_a_restart) {
     struct world *world = one_range(4);
     struct error error;
     assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 40, true));
@@ -128,7 +128,7 @@ TEST("splitting.4", 0, a_new_range_that_nobody_has_written_to_comes_back_after_a
     world_close(world);
 }
 
-TEST("splitting.4", 2, a_split_that_is_asked_for_again_is_recognised) {
+TEST("3", 2, a_split_that_is_asked_for_again_is_recognised) {
     struct world *world = one_range(2);
     uint64_t made = split_at(world, 1, 30);
     for (uint64_t node = 1; node <= NODES; node++) {
@@ -149,7 +149,7 @@ static void expect_conflict(struct kv_call *call, enum status status, struct sli
     ((struct client *)call->arg)->busy = false;
 }
 
-TEST("splitting.4", 0, a_split_with_an_old_id_is_refused) {
+TEST("3", 0, a_split_with_an_old_id_is_refused) {
     struct world *world = one_range(6);
     struct client *client = &world->clients[0];
     Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
@@ -168,7 +168,7 @@ TEST("splitting.4", 0, a_split_with_an_old_id_is_refused) {
     world_close(world);
 }
 
-TEST("splitting.4", 0, a_border_is_pinned_if_its_split_asks_for_that) {
+TEST("3", 0, a_border_is_pinned_if_its_split_asks_for_that) {
     struct world *world = one_range(5);
     world->surveyor.pin = true;
     uint64_t pinned = split_at(world, 1, 30);
@@ -182,7 +182,7 @@ TEST("splitting.4", 0, a_border_is_pinned_if_its_split_asks_for_that) {
     world_close(world);
 }
 
-TEST("splitting.4", 0, the_right_half_records_its_own_id_as_the_last_one_used) {
+TEST("3", 0, the_right_half_records_its_own_id_as_the_last_one_used) {
     struct world *world = one_range(5);
     struct buf key = BUF_INIT, value = BUF_INIT;
     split_at(world, 1, 30);
@@ -202,8 +202,7 @@ TEST("splitting.4", 0, the_right_half_records_its_own_id_as_the_last_one_used) {
 }
 
 /* Like a PREPARE it keeps its latch, and like a DECIDE the other command needs none. */
-TEST("splitting.4", 1,
-     a_split_neither_waits_for_a_stuck_transaction_nor_keeps_it_from_its_decision) {
+TEST("3", 1, a_split_neither_waits_for_a_stuck_transaction_nor_keeps_it_from_its_decision) {
     struct world *world = one_range(4);
     struct client *client = &world->clients[0];
     assert_status(STATUS_OK, command_and_wait(client, 1, 10, NODE_HOLD));
@@ -239,8 +238,7 @@ static uint64_t last_id_of(const struct world *world, uint64_t range) {
     return id;
 }
 
-PROPERTY_TEST("splitting.4", 4, each_split_divides_the_range_of_its_key_and_keeps_the_other_fields,
-              6) {
+PROPERTY_TEST("3", 4, each_split_divides_the_range_of_its_key_and_keeps_the_other_fields, 6) {
     static const char *const keys[] = {"", "10", "20", "30", "40", "50", ""};
     enum { END = ARRAY_LEN(keys) - 1 };
     struct world *world = one_range(2 * draw_u64(1, 100));
