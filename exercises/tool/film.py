@@ -48,7 +48,7 @@ EVENTS_MAX = 20  # so many can be followed
 LATER_SEARCHES, LATER_SEEDS = 2, 4000  # a mistake may do harm only under the faults of a later lesson
 REPLAY_LIMIT_MS, REPLAY_EVENTS_MAX = 10000, 90
 RECORDED = ("04", "05", "11")  # chapters whose fixtures use tests/harness/event_log.h
-TIMELINE_STEP = 7  # of Raft: in its histories anything may happen but a change of members
+TIMELINE_STEP = "snapshots"  # of Raft: in its histories anything may happen but a change of members
 WORD_MAX = 16  # letters beside a dot
 LETTER, WORD_GAP = 7.3, 10  # words are set in a monospace font, so that their width is known
 ROOMY_LANES_MAX, NARROW_LANE = 6, 44
@@ -354,7 +354,7 @@ def completed(chapter, step, sources):
     for name, path in paths.items():
         text = read(sources[name])
         holes = [hole for hole in all_holes(chapter) if hole.file == name and (function := cfile.functions(text).get(hole.function))
-                 and (hole.step > step or 'TODO("' in function.text)]
+                 and (hole.step in chapter.steps_after(step) or 'TODO("' in function.text)]
         write(path, learner.with_solutions(chapter, name, text, holes))
     return paths
 
@@ -364,7 +364,8 @@ def search(shown, red, sources):
     chapter, suite = shown.chapter, suite_of(shown.chapter)
     if not suite or chapter.is_plain(shown.step):  # the histories do not run through a plain module
         return None
-    later = sorted({test.step for test in grading.tests_of(chapter, suites=[suite]) if test.step > shown.step})
+    later = [step for step in chapter.steps_after(shown.step)
+             if any(test.step == step for test in grading.tests_of(chapter, suites=[suite]))]
     own = [shown.step, *(test.step for test in red if test.suite == suite and not test.todo)]
     try:
         files = completed(chapter, shown.step, sources)
@@ -407,7 +408,7 @@ def of_failure(shown, red, sources):
         return []
     invariants = [("Invariants", chapter.path("raft.h"))] if chapter.number == "04" else []
     path = save(film, f"{WORK}/films/{chapter.name}.html",
-                [("Read", chapter.lesson(shown.step)), *invariants, ("A hint", f"make hint CH={chapter.number} LESSON={shown.step}")])
+                [("Read", chapter.lesson(shown.step)), *invariants, ("A hint", f"make hint {chapter.option(shown.step)}")])
     return ["", f"a film of it, {film.size}: {film.end['says']}", f"  open  {path}"]
 
 
@@ -417,13 +418,13 @@ def of_cores(chapter, seed, story):
                  **({"CAIRN_STORY": story} if story else {"CAIRN_SEED": seed}))
 
 
-def of_cluster(chapter, seed, story, nodes):
+def of_cluster(chapter, seed, story, nodes, flags=()):
     """Its node plays the commands: those of a prompt, or some of chance."""
     path = f"{WORK}/films/timeline/cluster.json"
     build([f"{chapter.name}/node"])
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    done = subprocess.run([f"{BUILD}/{chapter.name}/node", f"--film={path}", f"--seed={seed or 1}", f"--nodes={nodes}"], text=True,
-                          input="".join(f"{command.strip()}\n" for command in (story or "").split(";") if command.strip()),
+    done = subprocess.run([f"{BUILD}/{chapter.name}/node", f"--film={path}", f"--seed={seed or 1}", f"--nodes={nodes}", *flags],
+                          text=True, input="".join(f"{command.strip()}\n" for command in (story or "").split(";") if command.strip()),
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     if done.returncode != 0:
         raise Trouble(f"chapter {chapter.number} has no film of this:\n{done.stdout}")
@@ -433,13 +434,14 @@ def of_cluster(chapter, seed, story, nodes):
 def timeline(given):
     """`make timeline SEED=7`: the beginning of that history on the reference, as a page and as a picture for a lesson.
     STORY="e12 p1 a12": what these words mean says raft_search.h; NAME= is that of the files. With CH= of the simulated
-    cluster, a STORY is made of its prompt's commands: "run 1s; crash leader; run 1s"."""
+    cluster, a STORY is made of its prompt's commands: "run 1s; crash leader; run 1s", and ARGS are its flags."""
     seed, story = given.get("SEED"), given.get("STORY")
     if not story and not re.fullmatch(r"[0-9]+", seed or ""):
         raise Trouble('say which history: make timeline SEED=7, or STORY="e12 p1 a12 r21": node 2 elects node 1, which takes a\n'
                       "proposal and replicates it (tests/04-raft/raft_search.h lists the other events)")
     chapter = Chapter(given["CH"]) if given.get("CH") else next(chapter for chapter in map(Chapter, with_holes()) if suite_of(chapter))
-    film = of_cores(chapter, seed, story) if suite_of(chapter) else of_cluster(chapter, seed, story, given.get("NODES", 3))
+    film = of_cores(chapter, seed, story) if suite_of(chapter) else \
+        of_cluster(chapter, seed, story, given.get("NODES", 3), given.get("ARGS", "").split())
     if not film or not film.events:
         raise Trouble(f"nothing happens in {story or seed!r}")
     path = f"{BUILD}/timeline/{given.get('NAME') or seed or 'story'}"

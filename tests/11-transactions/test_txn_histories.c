@@ -7,7 +7,7 @@
 #include "harness.h"
 #include "random_txns.h"
 
-enum { CLIENTS = 6, TXNS_EACH = 5, SEEDS = 30, SEEDS_FOR_A_FILM = 200 };
+enum { CLIENTS = 6, TXNS_EACH = 5, SEEDS = 30, SEEDS_FOR_A_FILM = 200, SEEDS_OF_TWO_DOCTORS = 5 };
 
 static void try_histories(struct random_txns plan) {
     TEST_LIMIT(60000);
@@ -24,20 +24,31 @@ static void try_histories(struct random_txns plan) {
                  seeds * CLIENTS * TXNS_EACH);
 }
 
-RANDOM_TEST("1", 2, random_transactions_in_one_range_behave_as_if_they_ran_one_at_a_time) {
-    try_histories((struct random_txns){.step = "1"});
+RANDOM_TEST("validation", 2, random_transactions_in_one_range_behave_as_if_they_ran_one_at_a_time) {
+    try_histories((struct random_txns){.step = "validation"});
 }
 
-RANDOM_TEST("2", 0, random_transactions_over_four_ranges_behave_as_if_they_ran_one_at_a_time) {
+RANDOM_TEST("two-phase", 0,
+            random_transactions_over_four_ranges_behave_as_if_they_ran_one_at_a_time) {
     try_histories((struct random_txns){
-        .step = "2", .node = {.borders = {"kd", "kg", "kj"}, .nobody_resolves = true}});
+        .step = "two-phase", .node = {.borders = {"kd", "kg", "kj"}, .nobody_resolves = true}});
 }
 
-RANDOM_TEST("3", 0, random_transactions_survive_lost_messages_and_deposed_leaders) {
-    try_histories((struct random_txns){
-        .step = "3", .faults = true, .node = {.borders = {"kd", "kg", "kj"}, .lost_percent = 15}});
+RANDOM_TEST("coordinator", 0, random_transactions_survive_lost_messages_and_deposed_leaders) {
+    try_histories(
+        (struct random_txns){.step = "coordinator",
+                             .faults = true,
+                             .node = {.borders = {"kd", "kg", "kj"}, .lost_percent = 15}});
 }
 
-RANDOM_TEST("4", 1, random_transactions_that_scan_meet_no_phantoms) {
-    try_histories((struct random_txns){.step = "4", .scans = true, .node = {.borders = {"kg"}}});
+RANDOM_TEST("phantoms", 1, random_transactions_that_scan_meet_no_phantoms) {
+    /* The plainest case comes first, so that it becomes the film. */
+    struct random_txns two_doctors = {
+        .step = "phantoms", .clients = 2, .txns_each = 1, .scans_then_inserts = true};
+    for (uint64_t seed = 1; seed <= SEEDS_OF_TWO_DOCTORS; seed++) {
+        two_doctors.node.seed = graded_seed(seed);
+        random_txns_run(&two_doctors);
+    }
+    try_histories(
+        (struct random_txns){.step = "phantoms", .scans = true, .node = {.borders = {"kg"}}});
 }
