@@ -53,3 +53,23 @@ enum status sql_job_list(struct txn *txn, struct arena *arena, JobDescriptor ***
     }
     return txn_rows_close(&rows);
 }
+
+bool sql_job_has_failed(const JobDescriptor *job) { return job->sqlstate[0] != '\0'; }
+
+enum status sql_job_refuse_undoing(struct txn *txn, uint64_t table_id, struct sql_error *error) {
+    struct arena arena = {0};
+    struct error lower;
+    JobDescriptor **jobs;
+    size_t count;
+    bool found = false;
+    enum status status = sql_job_list(txn, &arena, &jobs, &count, &lower);
+    for (size_t i = 0; i < count; i++)
+        found |= jobs[i]->table_id == table_id && sql_job_has_failed(jobs[i]) && !jobs[i]->finished;
+    arena_deinit(&arena);
+    if (status != STATUS_OK) return sql_error_from(error, &lower);
+    if (!found) return STATUS_OK;
+    (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
+                        "a failed change of the table is being undone");
+    sql_error_set_cause(error, CAUSE_TABLE_BUSY, table_id);
+    return STATUS_CONFLICT;
+}

@@ -16,5 +16,11 @@ enum status sql_job_write(struct sql_server *server, struct txn *txn, JobDescrip
                           struct error *error) MUST_CHECK;
 /* Whether the lease of the job's node has not expired yet. */
 bool sql_job_is_leased(const struct sql_server *server, const JobDescriptor *job);
+/* Whether the job is being undone, or has been. */
+bool sql_job_has_failed(const JobDescriptor *job);
+/* Fails as sql_alter_refuse_busy does if, in the snapshot of `txn`, a job on the table has failed
+ * and is not undone yet. `txn` should only read, because its commit would depend on every job. */
+enum status sql_job_refuse_undoing(struct txn *txn, uint64_t table_id,
+                                   struct sql_error *error) MUST_CHECK;
 
 #endif
