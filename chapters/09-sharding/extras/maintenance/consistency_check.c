@@ -109,8 +109,7 @@ static enum status try_range(const struct consistency_check *check, struct compa
     return record_verdicts(check, comparison, error);
 }
 
-/* Compares the voters that answer, and records their verdicts. Needs a census. CANCELLED: the task
- * must return. */
+/* Compares the voters that answer, and records their verdicts. Needs a census. */
 static enum status judge_range(const struct consistency_check *check, struct comparison *comparison,
                                struct error *error) {
     struct env *env = check->options.env;
@@ -151,7 +150,7 @@ static bool check_range(struct consistency_check *check, uint64_t interval_ns) {
     }
     struct error error;
     enum status status = judge_range(check, comparison, &error);
-    if (status == STATUS_CANCELLED) return false;
+    if (co_cancelled(co_self())) return false;
     if (status == STATUS_OK) status = require_all_voters(comparison, &error);
     counter_add(check->compared, status == STATUS_OK);
     if (status == STATUS_OK || !comparison->range) return true;
