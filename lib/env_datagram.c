@@ -19,9 +19,7 @@ enum status datagram_receive(struct datagram_socket *socket, void *out, size_t c
     return socket->ops->receive(socket, out, capacity, len, from);
 }
 
-struct datagram_address datagram_peer(const struct datagram_socket *socket) {
-    return socket->peer;
-}
+struct datagram_address datagram_peer(const struct datagram_socket *socket) { return socket->peer; }
 
 void datagram_send(struct datagram_socket *socket, const struct datagram_address *to,
                    struct slice data) {

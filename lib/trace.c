@@ -15,9 +15,7 @@ enum { SYNCS_MAX = 4096 /* spans that wait for an fsync; further ones are left o
 
 static_assert(TRACE_CALLS_MAX <= CALL_MASK, "a context can number every call");
 
-struct tracer *tracer_of(const struct env *env) {
-    return env->core->tracer;
-}
+struct tracer *tracer_of(const struct env *env) { return env->core->tracer; }
 
 void tracer_install(struct env *env, struct tracer *tracer) {
     env_random(env, "tracer", &tracer->prng);

@@ -10,11 +10,13 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.13-q
       $(filter $(B)/obj/final/cli/%,$(LINKED.cairn))
 	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
-## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
+## test | make format | run clang-format and wrap long comments, except in exempt files (FILES="a.c b.h": only those)
 FORMATTED_FOLDERS = lib $(addprefix $(PROJECT)/,host grader paxos) exercises/warmup/given $(PROJECT)/reference/* \
                     $(addprefix chapters/,* */* */extras/*) final/* final/*/* \
                     $(addprefix tests/,* */reference */model */lab sim/*)
 FILES ?= $(wildcard $(FORMATTED_FOLDERS:%=%/*.[ch]) exercises/labs/stubs/*.c exercises/labs/alternates/*.c)
+FORMATTED    = $(filter-out $(file <tests/lint/exempt),$(filter %.c %.h,$(FILES:./%=%)))
+TOOLS.format := tests/lint/deps
 format:
-	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
-	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))
+	@python3 tests/lint/wrap.py $(FORMATTED)
+	@$(if $(FORMATTED),$$(command -v clang-format-22 || echo clang-format) -i $(FORMATTED))

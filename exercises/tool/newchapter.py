@@ -387,8 +387,8 @@ def create(number, name):
     for path, text in sorted(files.items()):
         write(path, text)
         print(f"  {path}")
-    if shutil.which("clang-format"):
-        subprocess.run(["clang-format", "-i", *(path for path in files if path.endswith((".c", ".h")))], check=True)
+    if formatter := shutil.which("clang-format-22") or shutil.which("clang-format"):
+        subprocess.run([formatter, "-i", *(path for path in files if path.endswith((".c", ".h")))], check=True)
     print(f"\nIt builds (make), its tests pass (make test CH={number}), its node runs (make node CH={number}).\n"
           f"make diagrams ONLY={name} and make lessons CH={number} fill in what is drawn and quoted.\n"
           "What each file is for, and the checks that it has to pass: exercises/AUTHORING.md")

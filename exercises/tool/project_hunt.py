@@ -30,8 +30,8 @@ def plant(mistake: Mistake, folder: Path) -> None:
     files = sorted(folder.glob("*.[ch]"))
     for path in files:
         path.write_text(re.sub(r"^ +\n", "", path.read_text(), flags=re.M))
-    if shutil.which("clang-format"):
-        subprocess.run(["clang-format", "-i", "--style=file:.clang-format", *files], stderr=subprocess.DEVNULL)
+    if formatter := shutil.which("clang-format-22") or shutil.which("clang-format"):
+        subprocess.run([formatter, "-i", "--style=file:.clang-format", *files], stderr=subprocess.DEVNULL)
     for path in files:
         path.touch()
     (folder / HUNT_MARK).write_text(key_of(mistake))

@@ -14,9 +14,7 @@ static const struct client_method delete_method = {
 static const struct client_method grant_method = {
     "/etcdserverpb.Lease/LeaseGrant", &etcdserverpb__lease_grant_response__descriptor, true};
 
-struct cairn_bytes cairn_text(const char *text) {
-    return (struct cairn_bytes){text, strlen(text)};
-}
+struct cairn_bytes cairn_text(const char *text) { return (struct cairn_bytes){text, strlen(text)}; }
 
 static ProtobufCBinaryData field_of(struct cairn_bytes bytes) {
     return rpc_bytes(slice_of(bytes.data, bytes.len));

@@ -221,7 +221,7 @@ TEST("service.5", 0, an_unanswered_attempt_ends_at_its_deadline) {
 /* The grader's leak check misses what a coroutine allocates, so ask its allocator. */
 static size_t allocated_bytes(void) {
     size_t (*count)(void) =
-        (size_t(*)(void))dlsym(RTLD_DEFAULT, "__sanitizer_get_current_allocated_bytes");
+        (size_t (*)(void))dlsym(RTLD_DEFAULT, "__sanitizer_get_current_allocated_bytes");
     return count != NULL ? count() : 0;
 }
 

@@ -11,8 +11,7 @@
 
 enum { KEYS = 10, CHUNK_BYTES = 512 * 1024, ABSENT = -1 };
 
-#define KEY(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define KEY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 static const struct slice keys[KEYS] = {KEY("a"), KEY("a\0"),   KEY("a\0\0"), KEY("ab"),
                                         KEY("b"), KEY("b\xff"), KEY("c"),     KEY("cc"),
                                         KEY("d"), KEY("z")};

@@ -77,8 +77,7 @@ static void assert_takes(unsigned most, struct shard_command command) {
                  calls);
 }
 
-#define KEY(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define KEY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 static const struct range_descriptor whole = {.id = 1, .epoch = 1};
 static const struct range_descriptor left = {.id = 1, .end = KEY("m"), .epoch = 2};
 static const struct range_descriptor right = {.id = 7, .start = KEY("m"), .epoch = 2};

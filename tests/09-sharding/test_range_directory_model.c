@@ -10,8 +10,7 @@
 /* An index of KEYS stands for the empty end. */
 enum { KEYS = 7, PUTS = 20 };
 
-#define KEY(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define KEY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 static const struct slice keys[KEYS + 1] = {KEY(""),  KEY("a"), KEY("a\0"),  KEY("ab"),
                                             KEY("m"), KEY("t"), KEY("\xff"), KEY("")};
 

@@ -13,8 +13,7 @@
 
 enum { KEYS = 9, VERSIONS = 24, MOVES_A_KEY = 16 };
 
-#define KEY(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define KEY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 static const struct slice keys[KEYS] = {KEY(""),        KEY("a"),  KEY("a\0"),
                                         KEY("a\0\x01"), KEY("ab"), KEY("a\xff"),
                                         KEY("b"),       KEY("c"),  KEY("d")};

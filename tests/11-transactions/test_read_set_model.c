@@ -10,8 +10,7 @@
 /* An index of KEYS stands for the empty end. */
 enum { KEYS = 10 };
 
-#define KEY(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define KEY(text) {(const uint8_t *)(text), sizeof(text) - 1}
 static const struct slice keys[KEYS + 1] = {KEY(""),  KEY("b"), KEY("d"), KEY("e"),
                                             KEY("f"), KEY("h"), KEY("m"), KEY("m\0"),
                                             KEY("t"), KEY("w"), KEY("")};

@@ -9,7 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
-static const volatile struct { int64_t error_s, suspended_s; } * offsets;
+static const volatile struct {
+    int64_t error_s, suspended_s;
+} *offsets;
 
 __attribute__((constructor)) static void map_offset(void) {
     const char *path = getenv("WALL_CLOCK_OFFSET");

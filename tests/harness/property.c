@@ -53,7 +53,7 @@ static struct {
     struct sequence drawn; /* by the case that is running */
     struct edit edit;      /* the one that is being tried */
     bool finished;         /* the child found no failing case */
-} * shared;
+} *shared;
 
 static struct sequence script;   /* the values of the next case's draws */
 static struct sequence smallest; /* the smallest failing case so far */

@@ -70,13 +70,10 @@ const char *quoted(struct slice bytes);
     ((condition) ? (void)0 : property_fail((invariant), __FILE__, __LINE__, __VA_ARGS__))
 /* Compares integers or booleans, and prints the expression `actual` with both values. */
 #define assert_model(invariant, expected, actual)                                                  \
-    property_compare((invariant), (uint64_t)(expected), (uint64_t)(actual), #actual,               \
-                     _Generic((actual), bool                                                       \
-                              : 'b', unsigned long                                                 \
-                              : 'u', unsigned long long                                            \
-                              : 'u', default                                                       \
-                              : 'i'),                                                              \
-                     __FILE__, __LINE__)
+    property_compare(                                                                              \
+        (invariant), (uint64_t)(expected), (uint64_t)(actual), #actual,                            \
+        _Generic((actual), bool: 'b', unsigned long: 'u', unsigned long long: 'u', default: 'i'),  \
+        __FILE__, __LINE__)
 
 /* For the macros above. */
 void property_check(void (*body)(void), unsigned cases);

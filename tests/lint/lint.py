@@ -462,7 +462,7 @@ def check_sizes():
 def check_format():
     def difference(path):
         text = read(path)
-        result = subprocess.run(["clang-format", f"--assume-filename={path}"], input=text, text=True,
+        result = subprocess.run([linters.CLANG_FORMAT, f"--assume-filename={path}"], input=text, text=True,
                                 stdout=subprocess.PIPE, check=True)
         return list(difflib.unified_diff(text.splitlines(), result.stdout.splitlines(), path,
                                          "as clang-format has it", lineterm="", n=1))
@@ -471,7 +471,8 @@ def check_format():
         for number, line in enumerate(read(path).splitlines(), 1):
             if len(line) > COLUMNS_MAX:
                 error(path, number, f"{len(line)} columns; at most {COLUMNS_MAX}")
-    warnings = subprocess.run(["clang-format", "--dry-run", "--ferror-limit=1", *LOOKED_AT], text=True, check=True,
+    files = sorted(set(LOOKED_AT) & set(linters.new_files()))
+    warnings = subprocess.run([linters.CLANG_FORMAT, "--dry-run", "--ferror-limit=1", *files], text=True, check=True,
                               stdin=subprocess.DEVNULL, stderr=subprocess.PIPE).stderr
     unformatted = sorted(set(re.findall(r"(?m)^(\S+?):\d+:\d+: warning", warnings)))
     for path, lines in zip(unformatted, in_parallel(difference, unformatted)):

@@ -19,9 +19,7 @@ static enum status let_others_run(void *arg) {
     return STATUS_OK;
 }
 
-struct pace txn_pace(void) {
-    return (struct pace){.ask = let_others_run};
-}
+struct pace txn_pace(void) { return (struct pace){.ask = let_others_run}; }
 
 static uint64_t piece_reads(const struct txn *txn) {
     const struct env *env = txn->manager->options.env;

@@ -51,7 +51,7 @@ bool sql_table_find_constraint(const struct sql_table *table, const char *name,
  * copy. */
 struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table);
 struct sql_object *sql_object_copy(struct arena *arena, const struct sql_object *object);
-#define SQL_EDIT(type, member) ((type *)(uintptr_t) & (member))
+#define SQL_EDIT(type, member) ((type *)(uintptr_t)&(member))
 /* Makes a pointer point to a copy of its `count` items. */
 #define SQL_COPY(arena, items, count)                                                              \
     ((items) = arena_dup(arena, items, (count) * sizeof(*(items))))
@@ -92,7 +92,7 @@ struct sql_needs {
     struct sql_need {
         uint64_t id;
         enum sql_strength strength;
-    } * items;
+    } *items;
     size_t count;
 };
 

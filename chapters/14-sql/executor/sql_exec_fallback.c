@@ -26,7 +26,7 @@ struct counter {
     struct counted_scan {
         const struct sql_plan_scan *scan;
         double lookup_cost; /* of the joins above, for each of its entries */
-    } * scans;
+    } *scans;
     uint32_t scan_count, next;
     struct sql_plan_scan entries; /* the scan that is open, without its rows */
     void *cursor;                 /* NULL: none is */

@@ -22,7 +22,7 @@ struct printer {
         const char *text; /* in place of the token, or NULL */
         bool opens;       /* an argument with a cast begins here */
         const char *cast; /* of the argument that ends with it, or NULL */
-    } * edits;
+    } *edits;
 };
 
 static void begin(struct printer *printer, struct sql_system *system) {

@@ -81,7 +81,7 @@ struct etcd_lease_list {
     struct etcd_listed_lease {
         int64_t id;
         struct etcd_lease_row row;
-    } * items; /* in the view's arena */
+    } *items; /* in the view's arena */
     size_t count, limit;
 };
 enum status etcd_lease_list(struct etcd_view *view, struct etcd_lease_list *out) MUST_CHECK;

@@ -41,7 +41,7 @@ static bool take_port(const char **text, struct otlp_endpoint *out) {
 static bool take_path(const char **text, struct otlp_endpoint *out) {
     const char *path = *text;
     for (; **text != '\0'; ++*text)
-        if (path[0] != '/' || (uint8_t) * *text <= ' ' || strchr("?#\x7f", **text) != NULL)
+        if (path[0] != '/' || (uint8_t)**text <= ' ' || strchr("?#\x7f", **text) != NULL)
             return false;
     size_t len = strlen(path), suffix = strlen(TRACES_PATH);
     while (len > 0 && path[len - 1] == '/')

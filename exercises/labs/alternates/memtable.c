@@ -240,13 +240,9 @@ void memtable_seek_before(struct memtable_iterator *it, struct slice key) {
 
 void memtable_next(struct memtable_iterator *it) { it->node = it->node->next; }
 
-struct slice memtable_key(const struct memtable_iterator *it) {
-    return it->node->key;
-}
+struct slice memtable_key(const struct memtable_iterator *it) { return it->node->key; }
 
-struct slice memtable_value(const struct memtable_iterator *it) {
-    return it->node->value;
-}
+struct slice memtable_value(const struct memtable_iterator *it) { return it->node->value; }
 
 void memtable_scan(const struct memtable *table, struct slice start, struct slice end,
                    bool (*visit)(void *arg, struct slice key, struct slice value), void *arg) {

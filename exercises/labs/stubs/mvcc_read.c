@@ -38,9 +38,7 @@ enum status mvcc_scan_status(const struct mvcc_scan *scan, struct error *error) 
     TODO("2", "say why the scan has ended");
 }
 
-struct slice mvcc_scan_key(const struct mvcc_scan *scan) {
-    TODO("2", "return the decoded key");
-}
+struct slice mvcc_scan_key(const struct mvcc_scan *scan) { TODO("2", "return the decoded key"); }
 
 struct slice mvcc_scan_prefix(const struct mvcc_scan *scan) {
     TODO("2", "return the engine key without its timestamp");

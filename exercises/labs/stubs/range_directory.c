@@ -9,9 +9,7 @@
 
 /* Define struct range_directory here. */
 
-struct range_directory *range_directory_new(void) {
-    TODO("1", "create an empty directory");
-}
+struct range_directory *range_directory_new(void) { TODO("1", "create an empty directory"); }
 
 void range_directory_free(struct range_directory *directory) { TODO("1", "free the directory"); }
 

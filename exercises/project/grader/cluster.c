@@ -26,9 +26,7 @@ static struct {
     void (*watch_log)(unsigned node, const char *line);
 } cluster;
 
-struct sim *cluster_sim(void) {
-    return cluster.sim;
-}
+struct sim *cluster_sim(void) { return cluster.sim; }
 unsigned cluster_size(void) { return cluster.size; }
 uint64_t cluster_seed(void) { return cluster.seed; }
 uint64_t cluster_now_ns(void) { return sim_now_ns(cluster.sim); }
@@ -38,9 +36,7 @@ const char *cluster_time(void) { return mem_printf("%.3f s", (double)cluster_now
 unsigned cluster_node_of(struct env *env) { return (unsigned)env_log(env)->node_id; }
 uint64_t cluster_changed_ms(void) { return cluster.changed_ms; }
 bool cluster_is_up(unsigned node) { return sim_is_up(cluster.sim, node); }
-struct env *cluster_client_env(void) {
-    return sim_env(cluster.sim, cluster.client_machine);
-}
+struct env *cluster_client_env(void) { return sim_env(cluster.sim, cluster.client_machine); }
 
 const struct node_address *cluster_address(unsigned node) {
     return &cluster.machines[1].config.nodes[node];

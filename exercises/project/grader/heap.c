@@ -7,7 +7,7 @@
 
 /* Addresses are aligned, and their low bits would select only a few buckets. */
 #define HASH_FUNCTION(key, len, hash)                                                              \
-    ((hash) = (unsigned)((uintptr_t) * (void *const *)(key)*UINT64_C(0x9e3779b97f4a7c15) >> 32))
+    ((hash) = (unsigned)((uintptr_t)*(void *const *)(key) * UINT64_C(0x9e3779b97f4a7c15) >> 32))
 #include <uthash.h>
 
 #include "grader.h"

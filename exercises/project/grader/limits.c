@@ -5,7 +5,9 @@
 
 enum { PAIRS_MAX = 300 };
 
-static struct pair { const char *key, *value; } pairs[PAIRS_MAX];
+static struct pair {
+    const char *key, *value;
+} pairs[PAIRS_MAX];
 static size_t pair_count;
 
 /* On both sides of where a narrower integer, or a double, stops being exact. */

@@ -7,7 +7,9 @@ static struct trap *armed;
 /* By sender and receiver: the time of the last write. */
 static uint64_t sent_ns[PROJECT_NODES_MAX + 1][PROJECT_NODES_MAX + 1];
 /* By group: who last sent to all its peers in one turn, and how often in a row. */
-static struct broadcaster { unsigned node, streak; } broadcasters[GROUPS + 1];
+static struct broadcaster {
+    unsigned node, streak;
+} broadcasters[GROUPS + 1];
 
 void moment_happens(enum moment moment, unsigned node, unsigned peer) {
     struct trap *trap = armed;

@@ -11,7 +11,9 @@ enum { BURST_CLIENTS = 100, MOMENT_LIMIT_MS = 2500 };
 
 static struct prng prng;
 static unsigned group; /* that this round strikes */
-static struct { bool restarts, bursts, resets, fills, idles; } features;
+static struct {
+    bool restarts, bursts, resets, fills, idles;
+} features;
 
 static unsigned draw(unsigned low, unsigned high) {
     return (unsigned)prng_between(&prng, low, high);

@@ -118,8 +118,7 @@ static int status_of_call(void (*call)(void *arg), bool on_worker) {
     return status;
 }
 
-#define CALL(function)                                                                             \
-    { #function, function }
+#define CALL(function) {#function, function}
 
 TEST("1", 0, calls_that_belong_to_the_loop_abort_on_a_worker) {
     static const struct {

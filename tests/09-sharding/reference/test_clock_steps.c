@@ -5,7 +5,7 @@
 
 #define NOON (UINT64_C(1800000000) * NS_PER_S)
 #define DAY (86400 * NS_PER_S)
-#define AT(seconds) (NOON + (seconds)*NS_PER_S)
+#define AT(seconds) (NOON + (seconds) * NS_PER_S)
 
 static bool converts(const struct clock_steps *steps, uint64_t time_ns) {
     hlc_timestamp timestamp = 0;

@@ -12,7 +12,7 @@ struct array_engine {
     struct arena arena;
     struct array_entry {
         struct slice key, value;
-    } * entries;
+    } *entries;
     size_t count;
     uint64_t iterators, moves, seeks; /* so far; a seek is a move too */
     uint64_t failing_move;            /* 0: none */

@@ -15,7 +15,9 @@ static const char *const names[] = {"", "the client", "the gateway", "the range 
                                     "the range of pear"};
 
 /* Sees what arrives at a range, and what the range answers. */
-static struct tap { struct kv kv, *range; } taps[2];
+static struct tap {
+    struct kv kv, *range;
+} taps[2];
 
 struct tapped {
     struct kv_call call, *from;

@@ -48,7 +48,7 @@ TEST("1", 0, scans_agree_with_the_parser_and_survive_damaged_text) {
         put_value(&prng, 4, &text);
         assert_true(fuzz_json_scan(buf_slice(&text)));
         size_t at = prng_below(&prng, text.len);
-        text.data[at] = (uint8_t) "\\\"{}[],:u"[prng_below(&prng, 9)];
+        text.data[at] = (uint8_t)"\\\"{}[],:u"[prng_below(&prng, 9)];
         (void)fuzz_json_scan(buf_slice(&text));
         (void)fuzz_json_scan(slice_of(text.data, at + 1));
         buf_deinit(&text);

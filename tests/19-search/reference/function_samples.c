@@ -11,10 +11,8 @@ struct shape {
     const char *first, *unit, *last;
 };
 
-#define WORD(type, text)                                                                           \
-    { (type), (text), NULL, NULL }
-#define LONG(unit)                                                                                 \
-    { SQL_TEXT, "", (unit), "" }
+#define WORD(type, text) {(type), (text), NULL, NULL}
+#define LONG(unit) {SQL_TEXT, "", (unit), ""}
 
 /* clang-format off */
 static const struct shape shapes[] = {

@@ -22,7 +22,7 @@ static volatile struct shared {
     uint16_t healthy_port, faulty_port;
     enum fault fault;
     unsigned faulty_calls;
-} * shared;
+} *shared;
 static pid_t child;
 
 static void misbehave(struct grpc_call *call, struct slice message) {

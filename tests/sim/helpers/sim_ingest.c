@@ -7,9 +7,7 @@
 
 static struct sim_ingest_counts counts;
 
-struct sim_ingest_counts sim_ingest_counts(void) {
-    return counts;
-}
+struct sim_ingest_counts sim_ingest_counts(void) { return counts; }
 
 /* The part of the run below the first existing key in [its first key, its last key). */
 static struct slice cut_run(struct engine *engine, struct slice run) {

@@ -84,8 +84,8 @@ TEST("1", 0, a_cycle_through_an_escalated_lock_has_no_victim) {
         {"BEGIN; LOCK u", "SELECT FROM u; COMMIT"}};
     struct world *world = world_new();
     for (size_t i = 0; i < 2 * ARRAY_LEN(cycles); i++) {
-        const char *last[] = {
-            [LARGE] = cycles[i / 2].wanted, [OTHER] = "UPDATE t SET n = 0 WHERE id = 0; COMMIT"};
+        const char *last[] = {[LARGE] = cycles[i / 2].wanted,
+                              [OTHER] = "UPDATE t SET n = 0 WHERE id = 0; COMMIT"};
         enum session first = i % 2 ? LARGE : OTHER, second = i % 2 ? OTHER : LARGE;
         run(world, LARGE, "BEGIN; UPDATE t SET n = 1 WHERE id > 0; SAVEPOINT p");
         run(world, OTHER, cycles[i / 2].held);

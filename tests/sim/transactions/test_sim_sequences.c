@@ -24,7 +24,7 @@ static struct world {
     struct caller callers[CALLERS];
     bool is_given[VALUES_MAX];
     long given, largest;
-} * world;
+} *world;
 
 /* The last two close the window. While they hold the row's lock, nobody else gets a value. */
 static const char *const statements[] = {
