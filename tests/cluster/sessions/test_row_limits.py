@@ -44,3 +44,19 @@ def each_execute_locks_the_rows_that_it_returns_and_no_others():
                 returned += execute(worker, 0)
                 equal(sorted(returned), sorted(locked_ids(other)), query)
                 equal("COMMIT", worker.query("COMMIT").tag)
+
+
+@test
+def a_locking_subquery_may_read_a_sharded_table_through_an_index():
+    cases = {"SELECT id FROM (SELECT * FROM job FOR UPDATE) j ORDER BY n LIMIT 2": [1200, 1199],
+             "SELECT id FROM urgent JOIN (SELECT * FROM job FOR UPDATE) j USING (n) LIMIT 1": [1193]}
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as worker, cluster[1].connect() as other:
+        other.run(f"""CREATE TABLE job (id int PRIMARY KEY, n int) {SHARDED}; CREATE INDEX ON job (n);
+            INSERT INTO job SELECT id, {ROWS} - id FROM generate_series(1, {ROWS}) id;
+            CREATE TABLE urgent AS SELECT 7 AS n""")
+        other.run("ANALYZE job, urgent")
+        for query, ids in cases.items():
+            worker.run("BEGIN ISOLATION LEVEL READ COMMITTED")
+            equal(ids, [int(row[0]) for row in worker.query(query).rows], query)
+            equal(set(ids), locked_ids(other), query)
+            worker.run("ROLLBACK")
