@@ -45,11 +45,18 @@ enum status sql_locking_query_leave(const struct sql_locking_query *query, enum 
     struct sql_context *context = query->context;
     if (query->kind != SQL_LOCKING_PASSES) return status;
     txn_let_locks_pass(context->txn, false);
-    if (status != STATUS_OK || !passes(query) || !txn_has_locked_newer(context->txn) ||
+    /* A data exception, such as that of a failed cast, may quote a value of the row. */
+    bool reveals_rows = status == STATUS_OK || strncmp(error->sqlstate, "22", 2) == 0;
+    if (!reveals_rows || !passes(query) || !txn_has_locked_newer(context->txn) ||
         query->role == SQL_ROLE_ADMINISTRATOR)
         return status;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
-    return sql_access_check_query(context, query->bound, true, error);
+    struct sql_error refusal = {0};
+    enum status checked = sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, &refusal);
+    if (checked == STATUS_OK)
+        checked = sql_access_check_query(context, query->bound, true, &refusal);
+    if (checked == STATUS_OK) return status;
+    *error = refusal;
+    return checked;
 }
 
 void sql_locking_query_end(struct sql_locking_query *query) {

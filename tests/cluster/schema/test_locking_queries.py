@@ -72,3 +72,8 @@ def a_locking_cursor_sees_no_row_that_was_written_after_its_rights_ended():
             play(sessions, f"{loser} loses the rights", [
                 "a: grant usage on schema public to public; grant all on t to anna, bob", "b: set role anna", *OPEN,
                 f"a: revoke all on t from {loser} -> REVOKE", WRITE, f"b: fetch absolute 3000 c -> {expected}"])
+            play(sessions, f"{loser} loses the rights, and an error would quote the new row", [
+                "a: grant usage on schema public to public; grant all on t to anna, bob", "b: set role anna",
+                "b: begin; declare c cursor for select nullif('x' || v, 'x0')::int from t for update; fetch c",
+                f"a: revoke all on t from {loser} -> REVOKE", WRITE,
+                f"b: move all c -> {'42501' if loser == 'anna' else '22P02'}"])

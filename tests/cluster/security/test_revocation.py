@@ -5,6 +5,7 @@ import json
 import signal
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, test, within
 from cairntest.processes import Cluster, until
@@ -62,6 +63,21 @@ def a_locked_row_gives_no_right_to_later_statements():
                 admin.run("REVOKE ALL ON account FROM anna")
                 equal("42501", sqlstate_of(anna.query, use), use)
                 anna.run("ROLLBACK")
+
+
+@test
+def a_script_without_begin_cannot_read_its_own_write_after_a_revoke():
+    script = "UPDATE account SET n = 1 WHERE id = 1; SELECT pg_advisory_lock(1); SELECT n FROM account WHERE id = 1"
+    with Cluster(nodes=2) as cluster, cluster[1].connect() as admin, ThreadPoolExecutor() as pool:
+        admin.run("""CREATE USER anna; CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account VALUES (1);
+            GRANT ALL ON account TO anna; SELECT pg_advisory_lock(1)""")
+        with cluster[2].connect(user="anna") as anna:
+            anna.run("SET default_transaction_isolation = 'read committed'")
+            outcome = pool.submit(sqlstate_of, anna.run, script)
+            until("the script waits", lambda: admin.query("SELECT FROM pg_locks WHERE NOT granted").rows)
+            admin.run("REVOKE SELECT ON account FROM anna")
+            admin.run("SELECT pg_advisory_unlock(1)")
+            equal("42501", outcome.result())
 
 
 @test
