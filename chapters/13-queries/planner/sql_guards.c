@@ -65,3 +65,46 @@ enum status sql_scan_test_guards(const struct sql_plan_scan *scan, struct sql_ev
     if (!scan->filter || !has_guard(scan->filter) || !sql_scan_needs_guards(scan)) return STATUS_OK;
     return test_guards(scan->filter, context, passes, error);
 }
+
+/* ---- gates ----------------------------------------------------------------------------------- */
+
+static bool join_shrinks_with(enum sql_join_kind kind, bool is_left) {
+    if (kind == SQL_JOIN_LEFT || kind == SQL_JOIN_ANTI) return is_left;
+    if (kind == SQL_JOIN_RIGHT || kind == SQL_JOIN_RIGHT_ANTI) return !is_left;
+    return kind != SQL_JOIN_FULL;
+}
+
+bool sql_plan_shrinks_with(const struct sql_plan *plan, const struct sql_plan *input) {
+    switch (plan->kind) {
+    case SQL_PLAN_HASH_JOIN:
+    case SQL_PLAN_NESTED_LOOP:
+    case SQL_PLAN_APPLY:
+        return join_shrinks_with(plan->join.kind, input == plan->left);
+    case SQL_PLAN_FILTER:
+    case SQL_PLAN_PROJECT:
+    case SQL_PLAN_SORT:
+    case SQL_PLAN_LOCK:
+    case SQL_PLAN_ROWS:
+    case SQL_PLAN_APPEND:
+    case SQL_PLAN_ALTERNATIVE:
+    case SQL_PLAN_FALLBACK:
+    case SQL_PLAN_CHOICE:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool needs_gate(const struct sql_plan *plan, bool may_be_emptied) {
+    if (!plan) return false;
+    if (plan->kind == SQL_PLAN_SCAN) return !may_be_emptied && sql_scan_needs_guards(&plan->scan);
+    return needs_gate(plan->left, may_be_emptied && sql_plan_shrinks_with(plan, plan->left)) ||
+           needs_gate(plan->right, may_be_emptied && sql_plan_shrinks_with(plan, plan->right));
+}
+
+bool sql_plan_needs_gate(const struct sql_plan *plan) { return needs_gate(plan, true); }
+
+bool sql_plan_is_gate(const struct sql_plan *plan) {
+    return plan->kind == SQL_PLAN_FILTER && sql_is_guard(plan->filter) &&
+           sql_plan_needs_gate(plan->left);
+}

@@ -470,6 +470,6 @@ enum status planner_joins(struct planner *above, struct bound_from *from, struct
                                  .count = count};
     TRY(plan_inputs(planner, from, &inputs));
     *out = planner_order_joins(planner, &inputs);
-    planner_spread_guards(planner, out->plan);
+    out->plan = planner_spread_guards(planner, out->plan);
     return STATUS_OK;
 }

@@ -4,8 +4,10 @@
 
 #include "co.h"
 #include "mem.h"
+#include "sql_exec_gate.h"
 #include "sql_exec_internal.h"
 #include "sql_expect.h"
+#include "sql_guards.h"
 
 enum { STEPS_A_ROW = 200 }; /* for the pace; what functions do with long values they count */
 
@@ -76,7 +78,7 @@ enum status sql_exec_make_node(struct sql_exec *exec, const struct sql_plan *pla
     *out = NULL;
     if (plan == NULL) return STATUS_OK;
     TRY(sql_stack_check(error));
-    const struct sql_node_ops *ops = ops_of(plan->kind);
+    const struct sql_node_ops *ops = sql_plan_is_gate(plan) ? &sql_exec_gate : ops_of(plan->kind);
     if (ops == NULL) {
         return sql_error_set(error, SQLSTATE_INTERNAL_ERROR,
                              "a plan that writes has no place below another");

@@ -8,6 +8,7 @@
 #include "sql_gather.h"
 
 #include "mem.h"
+#include "sql_guards.h"
 #include "sql_program.h"
 #include "sql_switches.h"
 
@@ -61,7 +62,7 @@ static bool plan_travels(const struct sql_plan *plan) {
     case SQL_PLAN_SCAN:
         return scan_travels(&plan->scan);
     case SQL_PLAN_FILTER:
-        return travels(plan->filter) && plan_travels(plan->left);
+        return travels(plan->filter) && plan_travels(plan->left) && !sql_plan_is_gate(plan);
     case SQL_PLAN_PROJECT:
         return all_travel(plan->project.exprs, plan->column_count) && plan_travels(plan->left);
     case SQL_PLAN_HASH_JOIN:

@@ -55,3 +55,23 @@ SELECT find('7'), find('user7');
 -- A true guard hides no error.
 PREPARE unguarded (text) AS SELECT login FROM account WHERE $1 <> '' AND id = $1::int;
 EXECUTE unguarded('user7');
+-- A false guard does not make a subquery count no rows, or miss the partners of its rows.
+PREPARE by_share (bool, text) AS SELECT * FROM (SELECT 12000 / count(*) FROM account WHERE id > $2::int) s WHERE $1;
+EXECUTE by_share(true, '0');
+EXECUTE by_share(false, '0');
+EXECUTE by_share(false, 'user7');
+PREPARE by_joined_share (bool, text) AS SELECT login FROM account JOIN (SELECT 100 / count(*) AS n FROM post WHERE id > $2::int) s ON age = n WHERE $1;
+EXECUTE by_joined_share(true, '0');
+EXECUTE by_joined_share(false, '0');
+EXECUTE by_joined_share(false, 'user7');
+PREPARE by_partner (bool, text) AS SELECT sum(n) FROM (SELECT 60 / coalesce(a.id, 0) AS n FROM post p LEFT JOIN account a ON a.id = p.author AND a.age > $2::int OFFSET 0) s WHERE $1;
+EXECUTE by_partner(true, '0');
+EXECUTE by_partner(false, '0');
+PREPARE by_nullable_side (text) AS SELECT count(p.id) FROM account a LEFT JOIN post p ON p.author = a.age AND p.id = $1::int WHERE $1 ~ '^[0-9]+$';
+EXECUTE by_nullable_side('7');
+EXECUTE by_nullable_side('user7');
+CREATE SEQUENCE reminder;
+PREPARE remind (bool, text) AS SELECT count(n) FROM (SELECT nextval('reminder') AS n FROM post p WHERE NOT EXISTS (SELECT FROM account a WHERE a.id = p.author AND a.age > $2::int)) s WHERE $1;
+EXECUTE remind(false, '0');
+SELECT nextval('reminder');
+SELECT id, (SELECT n FROM (SELECT count(*) AS n FROM account WHERE age > length(current_user)) s WHERE p.id % 2 = 0) IS NULL FROM post p WHERE id < 5 ORDER BY id;
