@@ -136,7 +136,9 @@ def rewritten(page, edits):
     if not edits:
         return page
     text = page.replaced(edits)
-    write(page.path, text) if os.path.dirname(page.path) else write("./" + page.path, text)
+    # Other pages are filled in at the same time, and read this one's title.
+    write(f"./{page.path}.tmp", text)
+    os.replace(f"{page.path}.tmp", page.path)
     return Page(page.path)
 
 
