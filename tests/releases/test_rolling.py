@@ -160,13 +160,19 @@ def founders_of_both_releases_share_their_tables():
 
 @with_binaries
 def a_schema_change_waits_for_the_writers_of_both_releases():
-    with cluster_of(OLD) as cluster, ThreadPoolExecutor(1) as pool:
+    """From feature level 9 on, GRANT and ADD COLUMN need not wait."""
+    check_waits("8", ["CREATE INDEX ON t (n)", "GRANT SELECT ON t TO PUBLIC", "ALTER TABLE t ADD m int"])
+    check_waits(LAST_LEVEL, ["CREATE INDEX ON t (n)"])
+
+
+def check_waits(level, changes):
+    with cluster_of(OLD, flags=[f"--max-feature-level={level}"]) as cluster, ThreadPoolExecutor(1) as pool:
         for node in cluster[1], cluster[3]:
             replace(node, NEW)
         migration, observer = cluster[1].connect(), cluster[3].connect()
         migration.query("CREATE TABLE t (n int)")
         is_waiting = f"SELECT cardinality(pg_blocking_pids({migration.pid})) > 0"
-        for change in "CREATE INDEX ON t (n)", "GRANT SELECT ON t TO PUBLIC", "ALTER TABLE t ADD m int":
+        for change in changes:
             for node in cluster[2], cluster[3]:
                 with node.connect() as writer, cluster[2].connect() as later:
                     writer.query("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (1)")
@@ -176,7 +182,7 @@ def a_schema_change_waits_for_the_writers_of_both_releases():
                     equal("COMMIT", writer.query("COMMIT").tag)
                     changed.result()
                 change = change.replace("ADD m int", "DROP m").replace("SELECT", "INSERT")
-        equal("12", observer.query("SELECT count(*) FROM t WHERE n = 1").value)
+        equal(str(4 * len(changes)), observer.query("SELECT count(*) FROM t WHERE n = 1").value)
         cairn(cluster, 0, "check")
 
 
