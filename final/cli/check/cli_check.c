@@ -22,9 +22,9 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
          "time. Stop it, keep its directory, start it with an empty one and --join, then run\n"
          "cairn node remove with its old number."),
     [CHECK_REPLICA_DAMAGED] =
-        "A node is damaged: if its ranges have two good replicas elsewhere, replace it. Stop it,\n"
-        "start it with an empty directory and --join, then run cairn node remove with its old\n"
-        "number. Otherwise read \"A block is damaged\" in the runbook.",
+        ("A node is damaged: if its ranges have two good replicas elsewhere, replace it. Stop it,\n"
+         "start it with an empty directory and --join, then run cairn node remove with its old\n"
+         "number. Otherwise read \"A block is damaged\" in the runbook."),
     [CHECK_INDEX_DIFFERS] =
         ("An index differs from its table: repair any replicas first and check again. If it still\n"
          "differs, rebuild the index with REINDEX."),
