@@ -69,9 +69,11 @@ def a_copy_in_a_block_follows_its_last_row():
 def a_repeated_copy_never_sends_other_columns_than_it_has_announced():
     copy = "COPY (SELECT *, id * 10 AS x FROM t WHERE id > 4998 FOR UPDATE) TO STDOUT (FORMAT csv, HEADER)"
     write = "UPDATE t SET n = 1 WHERE id = 5000"
-    equal((["id,n,x"], "40001"), run_behind_writer(write, copy, meanwhile="ALTER TABLE t ADD z int DEFAULT 3"))
-    equal((["id,n,x", "4999,0,49990", "5000,1,50000"], None),
-          run_behind_writer(write, copy, meanwhile="GRANT SELECT ON t TO PUBLIC"))
+    add_column = "ALTER TABLE t ADD z int DEFAULT 3"
+    for change in add_column, "GRANT SELECT ON t TO PUBLIC":
+        equal((["id,n,x", "4999,0,49990", "5000,1,50000"], None), run_behind_writer(write, copy, meanwhile=change))
+    # A row with a new key makes the query start again, and it would then have another column.
+    equal((["id,n,x"], "40001"), run_behind_writer(LAST_ROW_MOVES, copy, meanwhile=add_column))
 
 
 @test
