@@ -3,6 +3,8 @@
 They outnumber the written pages five to one, so mkdocs builds only one empty page, the frame, and each source file is
 put into a copy of it. Until then an empty file stands in for each, so that links to it can be checked.
 """
+from __future__ import annotations
+
 import html
 import re
 from collections.abc import Callable

@@ -347,6 +347,13 @@ static void timestamp_after(const char *text, const char *prefix, char out[stati
     assert_int_equal(1, sscanf(found + strlen(prefix), "%31s", out));
 }
 
+/* A timestamp is a time of fixed width, a plus sign and a counter. */
+static bool is_later(const char *a, const char *b) {
+    size_t width = strcspn(a, "+");
+    int order = strncmp(a, b, width);
+    return order != 0 ? order > 0 : strtoul(a + width, NULL, 10) > strtoul(b + width, NULL, 10);
+}
+
 TEST("1", 0, votes_show_two_timestamps_and_the_versions_get_the_later_one) {
     struct live *live = with_two_ranges();
     char left[32], right[32], version[32];
@@ -361,7 +368,7 @@ TEST("1", 0, votes_show_two_timestamps_and_the_versions_get_the_later_one) {
     assert_string_not_equal(left, right);
     const char *versions = answer(live, "versions 3");
     timestamp_after(versions, "/101/1/1 @", version);
-    assert_string_equal(strverscmp(left, right) > 0 ? left : right, version);
+    assert_string_equal(is_later(left, right) ? left : right, version);
     live_free(live);
 }
 
