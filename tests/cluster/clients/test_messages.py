@@ -45,15 +45,14 @@ def open_portal(text, portal=""):
 
 
 def summary(kind, body):
-    match kind:
-        case "T":
-            return f"columns {','.join(columns_of(body)[0])}"
-        case "D":
-            return ",".join(row_of(body))
-        case "C":
-            return body[:-1].decode()
-        case "E":
-            return fields_of(body)["C"]
+    if kind == "T":
+        return f"columns {','.join(columns_of(body)[0])}"
+    if kind == "D":
+        return ",".join(row_of(body))
+    if kind == "C":
+        return body[:-1].decode()
+    if kind == "E":
+        return fields_of(body)["C"]
     return {"H": "copy", "d": "data", "c": "done", "s": "suspended", "n": "no data"}.get(kind)
 
 
