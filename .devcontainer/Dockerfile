@@ -2,7 +2,7 @@
 # not root. VS Code and Codespaces build it by themselves; final/docs/contributing.md says how to do it by hand.
 #
 # `make` would install the same packages, which the files named `deps` list. Here they are part of the
-# image, so that a new container starts at once. tests/build compares the two lists.
+# image, so that a new container starts at once. tests/support/build compares the two lists.
 FROM gcc:16-trixie
 COPY --from=node:26-trixie-slim /usr/local/ /usr/local/
 

@@ -14,4 +14,4 @@ animation: $(B)/live/record
 .PHONY: screenshot
 TOOLS.screenshot := diagrams/screenshot-deps
 screenshot: $(FINAL_BINS)
-	@BUILD=$(B) tests/python diagrams/tool/dashboard.py
+	@BUILD=$(B) tests/support/python diagrams/tool/dashboard.py

@@ -10,12 +10,12 @@ TOOL = { command -v python3 >/dev/null || $(INSTALL_DEPS) lib/deps >&2; } && \
 given_arguments = $(foreach name,$(1),$(if $(filter command override,$(origin $(name))),$(name)="$($(name))"))
 set_arguments   = $(foreach name,$(1),$(if $($(name)),$(name)="$($(name))"))
 
-TOOLS.debug    := exercises/tool/debug-deps
+TOOLS.debug    := exercises/tool/grading/debug-deps
 TOOLS.grade    := $(if $(TRACE),$(TOOLS.debug))
-TOOLS.hunt     := $(if $(CH),lib/deps tests/deps)
-TOOLS.own-test := lib/deps tests/deps
-TOOLS.mutants  := lib/deps tests/deps
-TOOLS.lessons  := $(wildcard tests/lessons/deps)
+TOOLS.hunt     := $(if $(CH),lib/deps tests/support/deps)
+TOOLS.own-test := lib/deps tests/support/deps
+TOOLS.mutants  := lib/deps tests/support/deps
+TOOLS.lessons  := $(wildcard tests/course/lessons/deps)
 
 ## learn | make warmup | the first five minutes: lose a write to a power cut, and fix it
 warmup:

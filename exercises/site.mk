@@ -5,10 +5,10 @@
 site_options = --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) \
                $(if $(LIVE),--live) --repo-url="$(REPO_URL)"
 site:
-	@$(INSTALL_DEPS) exercises/tool/deps
+	@$(INSTALL_DEPS) exercises/tool/website/deps
 	@echo "  SITE  compiling $(if $(LIVE),the database for the browser,the recorder of the scenarios)"
 	@$(MAKE) $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
-	@CAIRN_BUILD=$(B) python3 -B exercises/tool/book.py $(site_options)
+	@CAIRN_BUILD=$(B) python3 -B exercises/tool/website/book.py $(site_options)
 
 .PHONY: site
 COURSE_GOALS += site

@@ -2,7 +2,7 @@
  *
  *     node [--seed=N] [--nodes=N] [--log=LEVEL] [--stale-reads]
  *     node --film=FILE [--seed=N] [--nodes=N]    plays the lines of its input (none: some of
- *                                                chance), for exercises/tool/film.py
+ *                                                chance), for exercises/tool/films/film.py
  *     node --race=real|sim [--seed=N]            a hundred runs of race.h, and no prompt
  *
  * A seed and the lines typed are a history: `replay` has it again, or another one of the same

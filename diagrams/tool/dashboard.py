@@ -1,4 +1,4 @@
-"""Takes diagrams/dashboard.png from a real cluster whose leader is killed under load: `make screenshot`."""
+"""Takes diagrams/manual/dashboard.png from a real cluster whose leader is killed under load: `make screenshot`."""
 import time
 from pathlib import Path
 

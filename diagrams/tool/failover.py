@@ -1,4 +1,4 @@
-"""Draws diagrams/failover.svg, the README's animation, from a run of the simulated cluster: `make animation`.
+"""Draws diagrams/manual/failover.svg, the README's animation, from a run of the simulated cluster: `make animation`.
 
 Each shape is visible during one interval of a CSS animation. Without animations, the last frame is shown.
 """
@@ -6,8 +6,8 @@ import html
 from collections.abc import Iterator
 from pathlib import Path
 
-import recording
-from recording import Frame
+from website import recording
+from website.recording import Frame
 
 SCENARIO = """sql 1 CREATE TABLE stones (id int PRIMARY KEY);
 # The leader replicates each write to its followers.

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Prints course-map.dot, from exercises/tool/course_map.py. Sizes are in points, and chosen to fit a phone."""
+"""Prints course-map.dot, from exercises/tool/pages/course_map.py. Sizes are in points, and chosen to fit a phone."""
 import importlib
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "exercises" / "tool"))
-course = importlib.import_module("course_map")
+course = importlib.import_module("pages.course_map")
 
 ROUTE_WIDTH, OPTIONAL_WIDTH, GAP = 180, 110, 22
 LINE_HEIGHT, PADDING, ARROW = 12, 10, 14

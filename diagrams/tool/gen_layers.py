@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.join(ROOT, "exercises", "tool"))
 sys.dont_write_bytecode = True
 os.chdir(ROOT)
 
-import layout
+from common import layout
 
 
 def layer_of(path):

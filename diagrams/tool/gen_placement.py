@@ -44,7 +44,7 @@ def panel(rows, bottom, title, ticks, unit, series):
 
 
 def main():
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../sources/placement.tsv"), encoding="utf-8") as file:
+    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../09-sharding/placement.tsv"), encoding="utf-8") as file:
         rows = list(csv.DictReader(file, delimiter="\t"))
     print("// Drawn by diagrams/tool/gen_placement.py from placement.tsv; do not edit.")
     print('graph "The allocator on thirty nodes: after each event its steps come to an end" {')

@@ -26,7 +26,7 @@ fontname="DejaVu Sans Mono". A picture wider than WIDTH_MAX would be shrunk on t
 One for the walkthrough must be legible on a phone: about 400 pixels wide, with text of 10 points.
 
 A diagram that is drawn from the source or from a run has a program in this folder, gen_NAME.py, which
-prints NAME.dot. Both NAME.dot and NAME.svg are committed; tests/diagrams/run draws them again.
+prints NAME.dot. Both NAME.dot and NAME.svg are committed; tests/course/diagrams/run draws them again.
 The pictures stack-NN.svg have no source file: stack.py makes them from the map of the course.
 
 Each version of Graphviz writes other bytes, so the SVG's first line has hashes of what it was made from: its

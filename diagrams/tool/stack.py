@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "exercises" / "tool"))
-course = importlib.import_module("course_map")
+course = importlib.import_module("pages.course_map")
 
 COLUMNS = 6  # a row divides them among its one, two or three chapters
 COLUMN_POINTS = 36

@@ -1,4 +1,4 @@
-# The project: exercises/tool/project.py compiles the learner's files against lib/ alone, and links them with
+# The project: exercises/tool/project/project.py compiles the learner's files against lib/ alone, and links them with
 # one of these lists. The flags of the reference are for editors and linters.
 PROJECT        := exercises/project
 include $(PROJECT)/flags.mk

@@ -8,9 +8,9 @@ import os
 import subprocess
 import time
 
-import peer_servers as servers
 from cairntest import pgwire, postgres, processes
-from peer_servers import peak_mib
+from support import peer_servers as servers
+from support.peer_servers import peak_mib
 
 ROW_BYTES, CACHE_MIB = 250, 256
 LOAD_ROWS = 20000

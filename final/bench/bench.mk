@@ -16,9 +16,9 @@ TOOLS.bench := final/bench/deps $(if $(filter 1,$(QUERIES)),final/bench/postgres
 endif
 bench: $(FINAL_BINS) $(BENCH_BINS)
 ifeq ($(PEERS),1)
-	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/peers.py $(ARGS)
 else ifeq ($(QUERIES),1)
-	@BUILD=$(B) tests/python -u final/bench/queries.py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/queries.py $(ARGS)
 else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
 endif
@@ -29,18 +29,18 @@ endif
 CAPACITY_PARTS := $(if $(filter 1,$(EMULATE)),scale-out,capacity capacity-tpcc)
 TOOLS.bench-capacity := final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
 bench-capacity: $(FINAL_BINS)
-	@BUILD=$(B) tests/python -u final/bench/peers.py --parts $(CAPACITY_PARTS) --print $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/peers.py --parts $(CAPACITY_PARTS) --print $(ARGS)
 
 ## bench | make bench-etcd | puts, reads and watchers on three nodes, compared with etcd; two minutes
 TOOLS.bench-etcd := final/bench/etcd-deps
 bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
-	@BUILD=$(B) tests/python -u final/bench/etcd.py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/etcd.py $(ARGS)
 
 ## bench | make bench-ranges | the cost of ranges (ARGS=commit, idle, failover, load, bulk or garbage)
 ## bench | make bench-tls | the cost of TLS for point reads, compared with PostgreSQL; two minutes
 ## bench | make bench-tracing | the cost of tracing for point reads: off, on, and with a failed collector; two minutes
 bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
-	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-growth | checks that cost grows no faster than the work, beside the last release; under ten minutes (ARGS=--help)
 ## bench | make bench-backup | backup and restore of 1 GB, compared with pg_dump and pg_restore (ARGS=--mb=100)
@@ -48,22 +48,22 @@ bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
 ## bench | make bench-search | indexing and searching 100,000 documents, compared with PostgreSQL's GIN; two minutes
 ## bench | make bench-update | an UPDATE of a million rows beside other clients, compared with PostgreSQL; ten minutes (ARGS=--rows=100000)
 bench-growth bench-backup bench-feed bench-search bench-update: $(FINAL_BINS)
-	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-limits | the longest iteration of the event loop at each documented limit
 .PHONY: bench-limits
 bench-limits: $(FINAL_BINS)
-	@BUILD=$(B) CLUSTER_LIMITS=1 CLUSTER_STRICT=1 tests/cluster/run --part=stalls
+	@BUILD=$(B) CLUSTER_LIMITS=1 CLUSTER_STRICT=1 tests/database/cluster/run --part=stalls
 
 ## bench | make bench-engines | the four storage engines, as a table and a chart; two minutes (ARGS=--publish)
 bench-engines: $(B)/bench/engine_bench
-	@tests/python final/bench/engines.py --bench=$(B)/bench/engine_bench $(ARGS)
+	@tests/support/python final/bench/engines.py --bench=$(B)/bench/engine_bench $(ARGS)
 
 ## bench | make bench-model | a model of the capacity of 1, 3, 9 and 27 nodes, in the simulator; five minutes (ARGS=--help)
 .PHONY: bench-model
 TOOLS.bench-model := $(if $(findstring --calibrate,$(ARGS)),final/bench/deps)
 bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FINAL_BINS))
-	@BUILD=$(B) tests/python -u final/bench/model.py $(ARGS)
+	@BUILD=$(B) tests/support/python -u final/bench/model.py $(ARGS)
 
 # The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
 # simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not

@@ -11,11 +11,11 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from typing import Callable
 
-import peer_report
-import peer_servers as servers
 import tpcc
-from peer_report import Results, two_digits
-from peer_servers import Samples, Server, number
+from support import peer_servers as servers
+from support import peer_report
+from support.peer_report import Results, two_digits
+from support.peer_servers import Samples, Server, number
 
 CONNECTIONS_PER_NODE, NODES_PER_WAREHOUSE, RUNS_MAX = 32, 3, 3
 # Small ranges let a little data spread over all nodes.

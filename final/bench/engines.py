@@ -1,8 +1,8 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """The four engines side by side: `make bench-engines`. Runs engine_bench for each, prints a table, draws a chart.
 
     make bench-engines                          build/bench/engines.tsv and .svg, the table on the screen
-    make bench-engines ARGS=--publish           also diagrams/sources/engines.tsv, diagrams/engines.svg and the table in lesson 2.h
+    make bench-engines ARGS=--publish           also diagrams/02-engines/engines.tsv, diagrams/02-engines/engines.svg and the table in lesson 2.h
     make bench-engines ARGS="--engines=lsm,btree --keys=200000 --buffer=33554432"
 
 The defaults are chosen so that the data are several times as large as cache and write buffer: an engine
@@ -19,7 +19,7 @@ import tempfile
 from render import style_sheet
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
-LESSON = "chapters/02-engines/h-rocksdb.md"
+LESSON = "chapters/02-engines/lessons/h-rocksdb.md"
 OPEN, CLOSE = "<!-- bench: engines -->", "<!-- end of bench -->"
 SPEED, WRITTEN, KEPT = "ops/s", "bytes written for each given", "bytes on disk for each alive"
 # (what engine_bench calls it, unit, in the table, above its panel of the chart)
@@ -174,11 +174,11 @@ def main():
     parser.add_argument("--settle", type=int, default=2000, help="wait for compactions after writes, milliseconds")
     parser.add_argument("--out", default="build/bench", help="where engines.tsv and engines.svg are written")
     parser.add_argument("--publish", action="store_true", help="into diagrams/ and lesson 2.h")
-    parser.add_argument("--draw", action="store_true", help="measure nothing: table and chart of diagrams/sources/engines.tsv anew")
+    parser.add_argument("--draw", action="store_true", help="measure nothing: table and chart of diagrams/02-engines/engines.tsv anew")
     options = parser.parse_args()
     os.chdir(ROOT)
     if options.draw:
-        with open("diagrams/sources/engines.tsv", encoding="utf-8") as file:
+        with open("diagrams/02-engines/engines.tsv", encoding="utf-8") as file:
             said, rows = from_tsv(file.read())
     else:
         said = conditions(options)
@@ -187,7 +187,7 @@ def main():
     text = table(said, rows)
     if options.publish or options.draw:
         save("diagrams", said, rows)
-        os.replace("diagrams/engines.tsv", "diagrams/sources/engines.tsv")
+        os.replace("diagrams/engines.tsv", "diagrams/02-engines/engines.tsv")
         publish_table(text)
     print(text)
 

@@ -18,10 +18,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from cairntest import pgwire, processes
-from growth_script import Client, Operation, WrongResult, read_operations, steps
-from peer_servers import cpu_s, metrics
+from support.growth_script import Client, Operation, WrongResult, read_operations, steps
+from support.peer_servers import cpu_s, metrics
 
-sys.path.append(f"{processes.ROOT}/tests/releases")
+sys.path.append(f"{processes.ROOT}/tests/database/releases")
 from releases import LAST_RELEASE  # noqa: E402
 
 FACTOR = 10
@@ -187,7 +187,7 @@ def describe(row: Row) -> str:
 def cairnd_of(build: str) -> str:
     """`build` is a directory, or a commit, which is built once."""
     if not os.path.isdir(build):
-        command = [f"{processes.ROOT}/tests/releases/build-release", build, "optimized"]
+        command = [f"{processes.ROOT}/tests/database/releases/build-release", build, "optimized"]
         build = subprocess.check_output(command, text=True).strip()
     if not os.access(f"{build}/cairnd", os.X_OK):
         raise ValueError(f"there is no {build}/cairnd")

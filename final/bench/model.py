@@ -12,16 +12,13 @@ from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import model_calibration
-import model_report
-import peer_report
 import publish
-import recorded
 from engines import machine
-from model_simulation import Measurement, Prices, simulate
-from model_workloads import QUERIES, ROWS, WORKLOADS
-from peer_report import Results, positive
-from peer_servers import cairn_column
+from support import model_calibration, model_report, peer_report, recorded
+from support.model_simulation import Measurement, Prices, simulate
+from support.model_workloads import QUERIES, ROWS, WORKLOADS
+from support.peer_report import Results, positive
+from support.peer_servers import cairn_column
 
 NODES, NODES_MAX, SEEDS, ROWS_MIN = [1, 3, 9, 27], 100, 2, 1000
 

@@ -22,28 +22,26 @@ from typing import Callable, ContextManager, TypeVar
 
 import backup
 import capacity
-import peer_report
-import peer_servers as servers
-import peer_workloads as workloads
 import publish
 import queries
 import ranges
-import recorded
-import replicated
 import scale_out
 import search
 import sustained
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
-from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
-from peer_servers import Samples, Server
-from peer_workloads import Steps
+from support import peer_servers as servers
+from support import peer_workloads as workloads
+from support import peer_report, recorded, replicated
+from support.peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
+from support.peer_servers import Samples, Server
+from support.peer_workloads import Steps
 
 SCALE, ROUNDS, RUN_S, QUEUE_S = 10, 3, 10, 60
 TOLERANCE = 0.15  # a figure repeats if most of its rounds are this close to their median
 CAPACITY_NODES = [1, 3, 6, 9]
-STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/cluster/limit_cases.py
+STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/database/cluster/limit_cases.py
           "a commit with 120,000 locked rows": "row_locks_100000",
           "an etcd response of 48 MiB": "a_response_of_48_mib",
           "an etcd revision that deletes 262,000 keys": "etcd_revision_of_262144_keys",
@@ -119,7 +117,7 @@ def text_search(server: Server, options: Namespace) -> None:
 def stalls(samples: Samples, options: Namespace) -> None:
     build = Path(processes.CAIRND).parent  # follows --build
     for request, test in STALLS.items():
-        text = servers.call("env", f"BUILD={build}", "CLUSTER_LIMITS=1", "tests/cluster/run", test, directory=ROOT)
+        text = servers.call("env", f"BUILD={build}", "CLUSTER_LIMITS=1", "tests/database/cluster/run", test, directory=ROOT)
         samples.add(ONE_NODE, {f"{request}, ms": servers.number(r"longest iteration: (\d+)", text)})
 
 

@@ -1,6 +1,6 @@
 """Generates the figures of the README, the manual and the lesson on capacity from results.json. To run it by hand:
 
-    tests/python final/bench/publish.py
+    tests/support/python final/bench/publish.py
 
 What has not been recorded is left out. A figure whose rounds did not agree is recorded as text: their range.
 """
@@ -13,16 +13,14 @@ import sys
 from pathlib import Path
 from typing import NamedTuple, Union
 
-import method_report
-import model_report
-import recorded
 from engines import FONT, ROOT, style_sheet
-from peer_report import BASELINE, ETCD, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
-from recorded import Record
+from support import method_report, model_report, recorded
+from support.peer_report import BASELINE, ETCD, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, measures, two_digits
+from support.recorded import Record
 
-README, LESSON = "README.md", "chapters/17-operations/capacity.md"
-TIMELINE, TIMELINE_TITLE = "diagrams/bench-sustained.svg", "TPC-B transactions in each second"
-SCALING, SCALING_TITLE = "diagrams/bench-scale-out.svg", "Throughput of emulated nodes, as a multiple of one node's"
+README, LESSON = "README.md", "chapters/17-operations/lessons/capacity.md"
+TIMELINE, TIMELINE_TITLE = "diagrams/manual/bench-sustained.svg", "TPC-B transactions in each second"
+SCALING, SCALING_TITLE = "diagrams/manual/bench-scale-out.svg", "Throughput of emulated nodes, as a multiple of one node's"
 NOISE = 1.2  # ratios below this do not repeat
 
 Cells = dict[str, Union[float, str]]  # by column

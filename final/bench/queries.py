@@ -19,8 +19,8 @@ from typing import Iterator
 
 from cairntest import pgwire, processes
 from cairntest.postgres import Postgres
-from peer_report import BASELINE, ONE_NODE, Results
-from peer_servers import Samples, Server
+from support.peer_report import BASELINE, ONE_NODE, Results
+from support.peer_servers import Samples, Server
 
 FILES = Path(__file__).with_suffix("")
 TABLES = "users", "orders", "tickets", "docs"

@@ -18,9 +18,9 @@ from cairntest import lossy, pgwire
 from cairntest.lossy import LossyCluster, LossyNode
 from cairntest.processes import until
 from cairntest.secure import run
-from peer_servers import cpu_times_s
+from support.peer_servers import cpu_times_s
 
-PAGE = "chapters/17-operations/quic/README.md"
+PAGE = "chapters/17-operations/src/quic/README.md"
 SHARED, TCP, QUIC = "TCP, one connection", "TCP", "QUIC"
 NO_NODE = 99  # a move from there only adds a replica
 LOSSES = (0, 1, 5)

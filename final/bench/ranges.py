@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """What ranges cost, on three nodes of this machine.
 
     make bench-ranges ARGS=commit     a commit in two ranges against one in a single range

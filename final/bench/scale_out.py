@@ -1,4 +1,4 @@
-"""The throughput of real, saturated nodes, each on an emulated machine of its own (tests/cluster/slow_machine.c).
+"""The throughput of real, saturated nodes, each on an emulated machine of its own (tests/database/cluster/slow_machine.c).
 
 Rates are for a second of the nodes' slow clocks. final/docs/benchmarks.md states what the emulation leaves out.
 """
@@ -14,13 +14,13 @@ from functools import partial
 from pathlib import Path
 from typing import Iterator
 
-import peer_servers as servers
 from cairntest import etcd_tools, processes
 from capacity import Client, start_clients
 from engines import ROOT
-from model_workloads import SHARDS
-from peer_servers import Samples, Server, number
 from ranges import first_number
+from support import peer_servers as servers
+from support.model_workloads import SHARDS
+from support.peer_servers import Samples, Server, number
 
 SLOWDOWN, CONNECTIONS_PER_NODE, ROWS = 20, 64, 54000
 CPU_CLOCKS = 2, 3  # among Linux's clock IDs 0 to 7
@@ -35,7 +35,7 @@ def emulated_cluster(nodes: int) -> Iterator[Server]:
     library, slow_from = Path(cluster.directory, "slow_machine.so"), Path(cluster.directory, "slow_from")
     servers.call(*(os.environ.get("CC") or "cc").split(),
                  "-O2", "-D_GNU_SOURCE", f"-DSLOWDOWN={SLOWDOWN}", "-fPIC", "-shared",
-                 "-o", library, f"{ROOT}/tests/cluster/slow_machine.c", "-ldl")
+                 "-o", library, f"{ROOT}/tests/database/cluster/slow_machine.c", "-ldl")
     slow_from.write_bytes(bytes(64))
     env = os.environ | {"LD_PRELOAD": str(library), "SLOW_FROM": str(slow_from)}
     cluster[1].start(env=env)

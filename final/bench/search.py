@@ -11,8 +11,8 @@ import subprocess
 import sys
 import time
 
-import peer_servers as servers
 from cairntest import pgwire, postgres
+from support import peer_servers as servers
 
 VOCABULARY, RARE_WORDS, DOCUMENTS_PER_RARE_WORD = 50_000, 200, 10
 WORDS, COMMON_RANK = 50, 3

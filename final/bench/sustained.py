@@ -5,8 +5,8 @@ from collections import Counter
 from pathlib import Path
 
 from cairntest.processes import temporary_directory
-from peer_servers import Server
-from peer_workloads import CONNECTIONS, pgbench_check, pgbench_load, pgbench_text, rate_and_count
+from support.peer_servers import Server
+from support.peer_workloads import CONNECTIONS, pgbench_check, pgbench_load, pgbench_text, rate_and_count
 
 SECONDS, CACHE_MIB = 300, 64
 SCALE_FACTOR = 3  # three million accounts of 96 bytes, over four times the cache

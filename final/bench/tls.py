@@ -7,9 +7,9 @@ import shutil
 import statistics
 import sys
 
-import peer_servers as servers
 from cairntest import processes
 from cairntest.secure import SecureCluster, run, secure_cluster
+from support import peer_servers as servers
 
 
 def address(port: int, sslmode: str) -> str:

@@ -14,10 +14,10 @@ from argparse import Namespace
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
-import peer_servers as servers
 from cairntest import processes
-from peer_servers import Server, call, number
-from peer_workloads import Figures, Steps, Task, rate_and_cpu, steady_rates
+from support import peer_servers as servers
+from support.peer_servers import Server, call, number
+from support.peer_workloads import Figures, Steps, Task, rate_and_cpu, steady_rates
 
 CHECKOUT = os.environ.get("TPCC_DIR", "")
 CHECKS_PER_WAREHOUSE, THREADS = 10, 4

@@ -12,7 +12,7 @@ import sys
 from cairntest.collector import Collector
 from cairntest.processes import Cluster
 from cairntest.secure import run
-from peer_servers import metrics
+from support.peer_servers import metrics
 from tls import address, reads_per_s
 
 

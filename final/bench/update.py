@@ -12,7 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire, processes
-from peer_servers import cpu_times_s, metrics, peak_mib, postgres
+from support.peer_servers import cpu_times_s, metrics, peak_mib, postgres
 
 TIMEOUT_S = 3600
 UNTIL_VISIBLE = "until all its rows can be read, s"

@@ -8,8 +8,8 @@ LIBCAIRN_NAME := $(if $(DARWIN),-install_name @rpath/,-z defs -Xlinker -soname=)
 LIBCAIRN_SRC  := $(wildcard final/client/*.c) \
                  $(patsubst %,lib/%.c,arena budget buf codec mem message prng slice status) \
                  $(patsubst %,chapters/03-rpc/src/%.c,redirect retry) \
-                 $(patsubst %,chapters/16-etcd/transport/%.c,base64 grpc_client grpc_wire) \
-                 $(patsubst %,chapters/17-operations/security/%.c,tls_context tls_session) \
+                 $(patsubst %,chapters/16-etcd/src/transport/%.c,base64 grpc_client grpc_wire) \
+                 $(patsubst %,chapters/17-operations/src/security/%.c,tls_context tls_session) \
                  $(patsubst %,build/gen/16-etcd/%.pb-c.c,etcd_mvcc etcd_rpc)
 LIBCAIRN_OBJ  := $(LIBCAIRN_SRC:%.c=$(B)/pic/%.o)
 

@@ -7,7 +7,7 @@ INSTALL_ROOT = $(call expand_home,$(DESTDIR))$(call expand_home,$(PREFIX))
 LIBCAIRN_FILES := include/cairn.h lib/$(LIBCAIRN) lib/$(LIBCAIRN_LINK) lib/pkgconfig/cairn.pc
 PICTURES := bench-scale-out bench-sustained layers query-flow request-path topology
 DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md) chapters/glossary.md \
-        tests/sql/minor-differences.md $(PICTURES:%=diagrams/%.svg)
+        final/docs/minor-differences.md $(PICTURES:%=diagrams/%.svg)
 INSTALLED = $(LIBCAIRN_FILES) $(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS)))
 INSTALLED_PATHS = $(foreach f,$(INSTALLED),"$(INSTALL_ROOT)/$(f)")
 
@@ -52,6 +52,6 @@ package: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 ## run | make migrate | copy the data of release 0.1 to a new directory (FROM=old DIR=new)
 migrate: $(FINAL_BINS)
 	@$(if $(FROM),,echo "usage: make migrate FROM=OLD_DIR DIR=NEW_DIR" >&2; exit 2;) \
-	old=$$(tests/releases/build-release 94d2ae3) && \
+	old=$$(tests/database/releases/build-release 94d2ae3) && \
 	exec $(B)/cairn migrate "$(call data_path,$(FROM))" "$(call data_path,$(DIR))" "$$old/cairnd" \
 	  --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) $(ARGS)

@@ -4,7 +4,7 @@ $(if $(call needed,live/record),$(eval $(call program,live/record,$(LIVE_RECORDE
 
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
-LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c
+LIVE_ABSENT := lib/env/env_uv% lib/coroutines/co_switch.c lib/coroutines/co_stack.c %/engine_rocksdb.c
 LIVE_ABSENT += %/engine_rocksdb_ingest.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c
 LIVE_ABSENT += %/sql_unicode.c %/sql_collator.c %/sql_regex.c %/sql_regex_options.c %/sql_regex_translate.c
 LIVE_ABSENT += %/sql_functions_digest.c %/sql_functions_crypt.c
@@ -13,7 +13,7 @@ LIVE_ABSENT += %/backup.pb-c.c %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_js
 LAYERS_SRC  := $(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/owner_guard.c \
                $(patsubst %,final/cli/%.c,sql/cli_answer text/cli_table connection/sql_client)
-LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(LAYERS_SRC)) chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) \
+LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(LAYERS_SRC)) chapters/16-etcd/src/transport/http_server.c $(LIVE_FINAL) \
                $(sort $(wildcard final/live/*.c final/live/browser/*.c))
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)

@@ -1,4 +1,4 @@
-/* replay.js - plays a recording (exercises/tool/recording.py) in the widget of live.js, on a site that was built
+/* replay.js - plays a recording (exercises/tool/website/recording.py) in the widget of live.js, on a site that was built
  * without LIVE=1. A recording is a script, because a page that is opened as a file may not fetch anything. */
 (() => {
   "use strict";

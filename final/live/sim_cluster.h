@@ -1,4 +1,4 @@
-/* sim_cluster.h - complete nodes on simulated machines: what the campaigns of tests/sim break, and
+/* sim_cluster.h - complete nodes on simulated machines: what the campaigns of tests/database/sim break, and
  * what runs on the page of the course.
  *
  * Machines 1..n run cairnd's node on port 9001 with the in-memory engine, whose files lie on the

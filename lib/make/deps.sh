@@ -51,7 +51,7 @@ refuse_path() {
     exit 1
 }
 
-UNPACKED=$(cd "$(dirname "$0")/../.." && pwd)/build/unpacked # tests/python puts it on the PATH
+UNPACKED=$(cd "$(dirname "$0")/../.." && pwd)/build/unpacked # tests/support/python puts it on the PATH
 LLHTTP=/usr/local/lib/cairn/llhttp                           # see build_llhttp
 [ -d $LLHTTP ] || [ "$(id -u)" -eq 0 ] || LLHTTP=${HOME:-}/.local/lib/cairn/llhttp
 fits_flags "$LLHTTP" || [ -z "${XDG_CACHE_HOME:-}" ] || LLHTTP=$XDG_CACHE_HOME/cairn/llhttp

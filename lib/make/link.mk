@@ -22,7 +22,7 @@ $(foreach c,$(CHAPTERS_WITH_NODE),\
 # PROMPT_OBJ is the line editor and the statement reader, which `cairn` shares with the chapters' prompts.
 WHOLE       := $(FINAL_OBJ) $(call upto,OBJ,$(TOP))
 PRODUCT     := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
-PROMPT_OBJ  := $(filter $(B)/obj/chapters/00-start/editor/% $(B)/obj/chapters/13-queries/reader/%,$(WHOLE))
+PROMPT_OBJ  := $(filter $(B)/obj/chapters/00-start/src/editor/% $(B)/obj/chapters/13-queries/src/reader/%,$(WHOLE))
 CLIENT_ONLY := $(PROMPT_OBJ) $(B)/obj/final/chaos/% $(B)/obj/final/cli/% $(B)/obj/final/client/%
 
 LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)

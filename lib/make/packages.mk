@@ -18,11 +18,11 @@ endif
 export PATH := $(shell $(DEPS) path)
 
 PRODUCT_DEPS := $(call upto,DEPS_FILE,$(TOP)) final/deps
-ALL_DEPS     := $(wildcard $(PRODUCT_DEPS) tests/deps)
+ALL_DEPS     := $(wildcard $(PRODUCT_DEPS) tests/support/deps)
 
 # $(call deps_for,path): a path that names a layer, such as 01-wal/node, needs only the layers up to that one.
 layer_in     = $(lastword $(filter $(LAYERS),$(subst /, ,$(1))))
-deps_for     = $(or $(call upto,DEPS_FILE,$(layer_in)),$(PRODUCT_DEPS)) $(if $(findstring tests/,$(1)),tests/deps)
+deps_for     = $(or $(call upto,DEPS_FILE,$(layer_in)),$(PRODUCT_DEPS)) $(if $(findstring tests/,$(1)),tests/support/deps)
 WANTED_DEPS := $(foreach path,$(GOAL_PATHS:$(B)/%=%),$(call deps_for,$(path)))
 
 # build/deps.mk holds what pkg-config says, as PKG_CFLAGS.<dir> and PKG_LIBS.<dir>, for the files in INSTALLED_DEPS.
@@ -47,7 +47,7 @@ $(B)/obj/%/sql_zones.o: OBJECT_FLAGS := $(if $(ZONES_DIRECTORY),-DZONES_DIRECTOR
 .PHONY: deps doctor
 
 ## build | make deps | install the libraries of all chapters, and psql, pgbench, gdb and git
-TOOLS.deps := $(wildcard tests/sql/deps tests/lessons/deps exercises/tool/*-deps)
+TOOLS.deps := $(wildcard tests/database/sql/deps tests/course/lessons/deps exercises/tool/*-deps)
 deps:
 	@$(INSTALL_DEPS) $(ALL_DEPS)
 

@@ -104,7 +104,7 @@ struct verdict stage_play(const struct history *history);
 /* ---- telling it ----------------------------------------------------------------------------- */
 
 /* Plays it and writes a line for each act as soon as it has happened, so that a core that ends the
- * process leaves all lines before: a sentence, or what exercises/tool/film.py draws. */
+ * process leaves all lines before: a sentence, or what exercises/tool/films/film.py draws. */
 enum film_format { FILM_TEXT, FILM_JSON };
 void stage_film(const struct history *history, enum film_format format, int file);
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """The English stems of a whole dictionary and of invented words, compared with PostgreSQL and with release 0.5.
 
     stems.py [--invented=200000] [--seed=N] [DICTIONARY]

@@ -2,20 +2,20 @@
 
 # A folder tests/NAME may have three more with suites: reference/ (white-box tests, which are never graded), model/ (an
 # exhaustive check of a protocol) and lab/ (needs instrumented code, so only `make lab` runs it).
-# The sources of tests/sim are in folders by subject, but it counts as one folder and its programs lie side by side.
+# The sources of tests/database/sim are in folders by subject, but it counts as one folder and its programs lie side by side.
 SUITE_SOURCES := $(wildcard $(patsubst %,tests/%/test_*.c,* */reference */model */lab sim/*))
-program_of     = $(basename $(if $(filter tests/sim/%,$(1)),tests/sim/$(notdir $(1)),$(1)))
+program_of     = $(basename $(if $(filter tests/database/sim/%,$(1)),tests/database/sim/$(notdir $(1)),$(1)))
 programs_of    = $(foreach source,$(1),$(call program_of,$(source)))
 SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(call programs_of,$(SUITE_SOURCES)))))
 
 # The functions below take a folder of SUITE_DIRS, such as 04-raft/reference.
-source_folders = tests/$(1) $(if $(filter sim,$(1)),tests/sim/*)
+source_folders = tests/$(1) $(if $(filter sim,$(1)),tests/database/sim/*)
 suites_in      = $(sort $(wildcard $(source_folders:%=%/test_*.c)))
 sources_in     = $(wildcard $(source_folders:%=%/*.c))
 
 SUITE_BINS  := $(foreach folder,$(SUITE_DIRS),$(addprefix $(B)/,$(call programs_of,$(call suites_in,$(folder)))))
 LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
-HARNESS_SRC := $(patsubst %,tests/harness/%.c,harness assertions resources property event_log)
+HARNESS_SRC := $(patsubst %,tests/support/harness/%.c,harness assertions resources property event_log)
 HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
 
 # ---- compiling -----------------------------------------------------------------------------------
@@ -24,13 +24,13 @@ HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
 # others (sim, final), which link everything.
 suite_layer = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
 
-suite_includes = tests/harness tests/$(1:/reference=) $(if $(filter final sim,$(1)),tests/sim/helpers)
+suite_includes = tests/support/harness tests/$(1:/reference=) $(if $(filter final sim,$(1)),tests/database/sim/helpers)
 suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.tests) \
                  $(if $(suite_layer),,$(PKG_CFLAGS.final))
 
 $(foreach folder,$(sort harness $(SUITE_DIRS)),\
   $(eval $(call compile_dir,tests/$(folder),$(TOP),$(call suite_flags,$(folder)),$(call suite_layer,$(folder)))))
-COMPILED += $(wildcard tests/sim/*/*.c)
+COMPILED += $(wildcard tests/database/sim/*/*.c)
 
 # Most tests run once, so optimizing them takes longer than it saves. The models search millions of states.
 UNOPTIMIZED := $(call object,$(filter-out $(wildcard tests/*/model/*.c),$(SUITE_SOURCES)))
@@ -48,12 +48,12 @@ suite_libs     = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOL
 # Sources from other folders: the browser's runtime for protobufs, the clients of a simulated cluster, the labs' meter,
 # and the code that shortens a failing history.
 borrowed_helpers = $(if $(filter live,$(1)),final/live/browser/protobuf_c.c) \
-                   $(if $(filter final,$(1)),$(wildcard tests/sim/helpers/sim_client.c)) \
-                   $(if $(filter %/lab,$(1)),tests/harness/lab_meter.c) \
+                   $(if $(filter final,$(1)),$(wildcard tests/database/sim/helpers/sim_client.c)) \
+                   $(if $(filter %/lab,$(1)),tests/support/harness/lab_meter.c) \
                    $(if $(filter 04-raft%,$(1)),chapters/06-simulation/src/shrink.c)
 # Every other source beside the suites is a helper. Those in reference/ also get the helpers of the folder above.
 own_helpers = $(sort $(foreach folder,$(1) $(1:/reference=),\
-                $(filter-out tests/harness/%.c $(call suites_in,$(folder)),$(call sources_in,$(folder)))))
+                $(filter-out tests/support/harness/%.c $(call suites_in,$(folder)),$(call sources_in,$(folder)))))
 suite_objects = $(HARNESS_OBJ) $(call object,$(borrowed_helpers) $(own_helpers)) $(tested_objects)
 
 # The suites of a folder are linked into one program, all_suites. Each suite is a symbolic link to it, and the harness

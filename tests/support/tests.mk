@@ -4,9 +4,9 @@
 
 # The limits on time only end a test that hangs, so a busy machine must not reach them.
 RUN_TESTS = CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-120000} \
-            python3 tests/harness/run_suites.py --build=$(B) $(if $(LIST),--list)
+            python3 tests/support/harness/run_suites.py --build=$(B) $(if $(LIST),--list)
 
-# ---- jobs (tests/harness/jobs.py describes their files) ------------------------------------------
+# ---- jobs (tests/support/harness/jobs.py describes their files) ------------------------------------------
 
 all_jobs    = $(wildcard tests/*/jobs)
 all_tiers   = $(sort $(shell awk '/^[a-z]/ { print $$1 }' /dev/null $(all_jobs)))
@@ -64,7 +64,7 @@ test: $(picked_suites) $(tested_programs)
 check_part_names = $(if $(filter-out $(CHECK_PARTS),$(PART)),$(error PART is one or more of: $(CHECK_PARTS)))
 check_parts      = $(check_part_names)$(filter-out $(SKIP),$(or $(PART),$(CHECK_PARTS)))
 check_builds     = $(if $(call job_dirs,$(all_jobs),$(check_parts),&& !/@bare/),all,headers)
-TOOLS.check      = $(wildcard diagrams/deps exercises/tool/merge-deps) \
+TOOLS.check      = $(wildcard diagrams/deps exercises/tool/updating/merge-deps) \
                    $(call deps_of,cluster $(call job_dirs,$(all_jobs),$(check_parts)),breadth $(check_parts))
 check: $(if $(filter check,$(MAKECMDGOALS)),$(check_builds))
 	@$(LINT_ENV) CAIRN_SCRIPT_LIMIT=$${CAIRN_SCRIPT_LIMIT:-14400} \
@@ -75,9 +75,9 @@ verdicts:
 	@$(MAKE) check PART="proofs transcripts"
 
 ## test | make soak | run the long campaigns, which take hours (CH=sim: those of one folder; MINUTES=60: sized to fit)
-TOOLS.soak = $(wildcard exercises/tool/merge-deps) \
+TOOLS.soak = $(wildcard exercises/tool/updating/merge-deps) \
              $(call deps_of,$(call job_dirs,$(call job_files,$(picked_dirs)),soak),breadth soak) \
-             $(if $(filter tests/site/jobs,$(picked_jobs)),exercises/tool/deps)
+             $(if $(filter tests/course/site/jobs,$(picked_jobs)),exercises/tool/website/deps)
 soak: $(picked_suites) $(tested_programs)
 	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000}; CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
 	$(RUN_TESTS) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --tiers=soak $(call job_files,$(picked_dirs))
@@ -102,4 +102,4 @@ valgrind:
 coverage:
 	@find build/cov -name '*.gcda' -exec rm -f {} + 2>/dev/null; \
 	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) $(UNINSTRUMENTED)"; status=$$?; \
-	python3 tests/lint/coverage.py build/cov && exit $$status
+	python3 tests/support/lint/coverage.py build/cov && exit $$status

@@ -2,7 +2,7 @@
  *
  * plain_sql.c and plain_plan.c read and write through the functions below. If the transaction comes
  * from plain_sql_txn_begin, a call goes on to plain_txn.c; otherwise to txn.h. A direct call of
- * txn.h would bypass the plain transaction, so exercises/tool/mine.py refuses it.
+ * txn.h would bypass the plain transaction, so exercises/tool/grading/mine.py refuses it.
  *
  * plain_txn.c cannot scan, and cannot commit in several ranges. A full transaction with the same
  * snapshot, its `helper`, therefore lists the keys of a span and coordinates the commit. */

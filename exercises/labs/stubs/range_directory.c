@@ -1,5 +1,5 @@
 /* range_directory.c - your own design. The contract is in the header and in
- * chapters/09-sharding/lab.md. */
+ * chapters/09-sharding/lessons/lab.md. */
 #include "range_directory.h"
 
 #include <assert.h>

@@ -45,7 +45,7 @@ void trace_event(const char *kind, unsigned node, const char *topic, const char 
 /* The same, without a topic. */
 void trace_format(const char *kind, unsigned node, const char *format, ...) PRINTF_LIKE(3, 4);
 /* Adds a field to the next event. Tools decide by fields, and only display an event's text.
- * exercises/tool/project_trace.py lists them. */
+ * exercises/tool/project/project_trace.py lists them. */
 void trace_field(const char *name, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* The kind of a failure selects the sections of its report. */

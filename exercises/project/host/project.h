@@ -2,7 +2,7 @@
  * `make project-run` calls it in real processes.
  *
  * Rules
- *  1. Time, randomness, network and disk come from `env` (lib/env.h) only.
+ *  1. Time, randomness, network and disk come from `env` (lib/env/env.h) only.
  *  2. There are no writable global or static variables: simulated nodes share one process.
  *  3. A node ends only by crashing. It needs no shutdown code.
  *  4. When a file operation fails, call env_fatal. In simulation that call returns, and the node

@@ -8,15 +8,15 @@ import sys
 import zipfile
 from pathlib import Path
 
-import selection
-from autograder import EXERCISES, SOURCES, TIME_LIMIT_S, Grading, Json, start_grading
-from challenge_files import find_challenge, solved, write_sources
-from chapter import BUILD, Chapter, Trouble
-from handout import CLASSROOM, add_module, handout_files
-from overlay import build_reference
-from project_build import REQUIRED_STAGES, STAGES, build_support, reference
-from project_grade import STAGE_WITHOUT_RESTARTS
-from project_options import Options, number
+from classroom.autograder import EXERCISES, SOURCES, TIME_LIMIT_S, Grading, Json, start_grading
+from classroom.handout import CLASSROOM, add_module, handout_files
+from common import selection
+from common.chapter import BUILD, Chapter, Trouble
+from grading.overlay import build_reference
+from project.challenge_files import find_challenge, solved, write_sources
+from project.project_build import REQUIRED_STAGES, STAGES, build_support, reference
+from project.project_grade import STAGE_WITHOUT_RESTARTS
+from project.project_options import Options, number
 
 # The tests of a stage's subject get most of its points. Those that pass with little or none of its work get few.
 DEFAULT_WEIGHT = 10
@@ -24,7 +24,7 @@ WEIGHTS = {"first-reply": 1, "malformed": 1, "commands": 3, "power-cuts": 20,
            "group-loss": 60, "forwarding": 3, "gateway-restarts": 3}
 CPU_MAX_S = TIME_LIMIT_S // 8  # of the reference: there is half a core, and a student's program may be slower
 COURSE = ["Makefile", "LICENSE", "lib", "chapters", "final", "tests", "exercises", "diagrams"]
-NOT_PACKED = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)|tests/releases/fixtures/")
+NOT_PACKED = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)|tests/database/releases/fixtures/")
 
 
 def listed(options: Options, name: str) -> list[str]:

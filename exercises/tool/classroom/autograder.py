@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from chapter import Chapter, Trouble
-from project_build import WORK
-from submission import copy_sources
+from classroom.submission import copy_sources
+from common.chapter import Chapter, Trouble
+from project.project_build import WORK
 
 Json = dict[str, Any]
 EXERCISES = WORK / "submission"  # stands in for exercises/

@@ -9,14 +9,14 @@ import re
 import sys
 from pathlib import Path
 
-from chapter import BUILD, Trouble
-from project_build import PROJECT
-from project_options import Options
+from common.chapter import BUILD, Trouble
+from project.project_build import PROJECT
+from project.project_options import Options
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
 COPIED = ["LICENSE", ".vscode/settings.json", "lib/*.[ch]",
-          "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/extras/*.[ch]",
+          "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/src/extras/*.[ch]",
           f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",

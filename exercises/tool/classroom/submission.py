@@ -7,10 +7,10 @@ import shutil
 from pathlib import Path
 from typing import Callable
 
-import source_file
-from cfile import blank_noise
-from chapter import Chapter, Trouble
-from cut import with_names
+from common import source_file
+from common.cfile import blank_noise
+from common.chapter import Chapter, Trouble
+from updating.cut import with_names
 
 CHAPTER_FOLDER = re.compile(r"\d\d-[a-z]+")
 EXERCISES = ("project", "warmup", "labs", "exam")  # those of no chapter

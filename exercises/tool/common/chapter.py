@@ -5,10 +5,7 @@ import os
 import re
 import sys
 
-import cfile
-import layout
-import numbering
-import source_file
+from common import cfile, layout, numbering, source_file
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 MAKE = os.environ.get("MAKE", "make")

@@ -20,7 +20,7 @@ def layers() -> list[str]:
 def layer_of(path: str) -> str:
     """The layer that contains a file. For a file outside all layers, such as a test, its directory.
 
-    The folders of tests/sim count as one."""
+    The folders of tests/database/sim count as one."""
     parts = path.split("/")
     if parts[0] == "chapters" or parts[:2] == ["tests", "sim"]:
         return "/".join(parts[:2])
@@ -28,9 +28,9 @@ def layer_of(path: str) -> str:
 
 
 def suite_source(program: str) -> str:
-    """The source of a suite such as tests/01-wal/test_wal. Those of tests/sim are in folders by subject."""
+    """The source of a suite such as tests/01-wal/test_wal. Those of tests/database/sim are in folders by subject."""
     folder, name = os.path.split(program)
-    by_subject = glob.glob(f"{folder}/*/{name}.c") if folder == "tests/sim" else []
+    by_subject = glob.glob(f"{folder}/*/{name}.c") if folder == "tests/database/sim" else []
     return by_subject[0] if by_subject else f"{program}.c"
 
 

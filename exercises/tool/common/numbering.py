@@ -1,6 +1,6 @@
 """The lessons of a chapter, from the names of their pages.
 
-chapters/04-raft/2-replication.md is lesson 4.2. Its *name*, `replication`, identifies it in `holes`, in TODO and TEST,
+chapters/04-raft/lessons/2-replication.md is lesson 4.2. Its *name*, `replication`, identifies it in `holes`, in TODO and TEST,
 and in a learner's marks, so renumbering a lesson only renames its page. Optional lessons have letters, as in 4.a.
 """
 from __future__ import annotations
@@ -9,7 +9,7 @@ import os
 import re
 from typing import NamedTuple
 
-from course_map import ROUTE
+from pages.course_map import ROUTE
 
 FINAL_LESSON = "final/start-and-stop.md"
 PAGE_NAME = re.compile(r"([1-9]|[a-z])-([a-z][a-z-]*)\.md")

@@ -8,7 +8,7 @@ import os
 import subprocess
 from typing import Iterable, Optional, Sequence, TypeVar
 
-from chapter import Trouble
+from common.chapter import Trouble
 
 Item = TypeVar("Item")
 

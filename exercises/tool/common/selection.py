@@ -5,9 +5,9 @@ other lessons, so each of these forms is refused with the chapter's list.
 """
 from __future__ import annotations
 
-import old_numbers
-from chapter import Chapter, Trouble, with_holes
-from numbering import number_of
+from common import old_numbers
+from common.chapter import Chapter, Trouble, with_holes
+from common.numbering import number_of
 
 EXAMPLE = "name a lesson by its number, such as LESSON=4.2"
 

@@ -13,11 +13,11 @@ import subprocess
 import threading
 import time
 
-from chapter import BUILD, read
-from pages import tracked_files
+from common.chapter import BUILD, read
+from pages.pages import tracked_files
 
 # What every check rests on. Of the files at the top, make reads some unasked, and so do gdb and git.
-COMMON = re.compile(r"[^/]+$|(tests|exercises)/[^/]+\.mk$|tests/python$|tests/cairntest/check\.py|lib/|exercises/tool/|exercises/[^/]+/holes|tests/harness/|tests/deps")
+COMMON = re.compile(r"[^/]+$|(tests|exercises)/[^/]+\.mk$|tests/support/python$|tests/support/cairntest/check\.py|lib/|exercises/tool/|exercises/[^/]+/holes|tests/support/harness/|tests/support/deps")
 PAPER = "exercises/exam/README.md"  # a page that a program reads
 BEGAN = time.time()  # before anything is built, or waited for
 WITHDRAWN = "withdrawn "
@@ -43,7 +43,7 @@ def compiler():
 def files_under(chapters, everything=False):
     """All that belongs to these chapters, with their tests and exercises, and the code below the highest of them. With
     `everything` also all other files but pages."""
-    borrowed = tuple(re.findall(r"chapters/[\w/-]+\.(?=c\b)", read("tests/suites.mk")))  # by suites of lower chapters
+    borrowed = tuple(re.findall(r"chapters/[\w/-]+\.(?=c\b)", read("tests/support/suites.mk")))  # by suites of lower chapters
 
     def counts(path):
         folder = OF_CHAPTER.match(path)

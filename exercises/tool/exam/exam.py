@@ -1,4 +1,4 @@
-"""`make exam`: lays the files of the examination (paper.py), and has the examiner, tests/sim/helpers/sitting.h, judge them.
+"""`make exam`: lays the files of the examination (paper.py), and has the examiner, tests/database/sim/helpers/sitting.h, judge them.
 
 Each part is an overlay of its own over the reference, so that a failure names its part. It meets the simulator first, whose
 failures are films, and then the tests that the paper names. Who passes all parts is examined once more with all of them
@@ -17,20 +17,17 @@ from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
 
-import exam_draft
-import exam_page
-import film
-import grading
-import learner
-import mine
-import paper
-from chapter import BUILD, DEBUGGER, LEARNERS, WORK, Chapter, Trouble, names, read, write
-from overlay import CORES, WARNINGS, Overlay, build, plain_environment, tell_editors
-from project_limits import shorten
-from source_file import as_in_marks
+from common.chapter import BUILD, DEBUGGER, LEARNERS, WORK, Chapter, Trouble, names, read, write
+from common.source_file import as_in_marks
+from exam import exam_draft, exam_page, paper
+from films import film
+from grading import grading, mine
+from grading.overlay import CORES, WARNINGS, Overlay, build, plain_environment, tell_editors
+from project.project_limits import shorten
+from updating import learner
 
 EXAMINER, TEST = "tests/sim/test_sim_examiner", "every_history_keeps_every_promise"
-CALM, SEEDS = 0, 60  # the history without faults (tests/sim/helpers/sitting_script.h), and how many follow it
+CALM, SEEDS = 0, 60  # the history without faults (tests/database/sim/helpers/sitting_script.h), and how many follow it
 DESK = SimpleNamespace(learner=f"{LEARNERS}/exam/src", marks=f"{LEARNERS}/exam/src/.cairn")
 RESULTS = f"{WORK}/exam"
 EDITED = "your files were edited while they were examined: make exam"
@@ -399,7 +396,7 @@ def main(given):
     if given.get("JSON") == "1":
         if seed is not None or given.get("TEST"):
             raise Trouble("JSON=1 cannot be combined with SEED or TEST")
-        return import_module("exam_json").main(picked, picked == parts)
+        return import_module("exam.exam_json").main(picked, picked == parts)
     if lay(parts):
         tell_editors()
         print(f"\nThe paper is {paper.PAGE}. To grade what you have written: make exam")

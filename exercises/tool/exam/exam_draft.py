@@ -4,9 +4,9 @@ from __future__ import annotations
 import re
 from typing import Collection
 
-import cfile
-from chapter import read
-from paper import File
+from common import cfile
+from common.chapter import read
+from exam.paper import File
 
 
 def reached_from(names: Collection[str], functions: dict[str, cfile.Function]) -> list[str]:

@@ -5,12 +5,9 @@ import json
 import os
 from typing import Any
 
-import exam
-import grade_json
-import grading
-import overlay
-import paper
-from chapter import Trouble
+from common.chapter import Trouble
+from exam import exam, paper
+from grading import grade_json, grading, overlay
 
 
 def histories_of(name: str, parts: list[paper.Part], again: str) -> dict[str, Any]:

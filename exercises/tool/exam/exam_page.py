@@ -4,8 +4,8 @@ import html
 import os
 import re
 
-import film
-from chapter import read, write
+from common.chapter import read, write
+from films import film
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FAULTS = ("fault", "cut")

@@ -10,9 +10,8 @@ import os
 import re
 import textwrap
 
-import cfile
-import layout
-from chapter import Trouble, read
+from common import cfile, layout
+from common.chapter import Trouble, read
 
 PAGE = "exercises/exam/README.md"
 LINES_MAX = 400  # of the reference, in a part

@@ -16,7 +16,7 @@ import math
 import os
 import re
 
-from chapter import read
+from common.chapter import read
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WIDTH, RADIUS = 440, 27

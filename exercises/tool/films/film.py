@@ -5,7 +5,7 @@ do the node of the simulated cluster (--film=FILE) and film_cluster.py. Each lin
   kind      message: an arrow. fault, note or end: a sentence across all lanes. round or others: the events `inside`, folded
             unless `open`. Any other kind is a label in one lane: disk, timer, role and log have styles of their own.
             Raft's suites write timeout, deliver, propose, read, sync, crash, start, compact and change; the cluster writes elect,
-            follow, put, get, crash, start, cut, heal, lie, stall and check; the examiner (tests/sim/helpers/sitting.h) has more.
+            follow, put, get, crash, start, cut, heal, lie, stall and check; the examiner (tests/database/sim/helpers/sitting.h) has more.
   node      in whose lane it happens, counted from 1; of a message, the sender. says: a sentence about it
   word      its label, if the kind does not tell; detail: more text for the label; at_ns: when it was
   to, lost, held    of a message: the receiver's lane, and whether the arrow ends before it. A lost disk operation is struck out.
@@ -33,13 +33,13 @@ import re
 import shutil
 import subprocess
 
-import cfile
-import cycle
-import grading
-import learner
-from chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
-from cut import all_holes
-from overlay import Overlay, build
+from common import cfile
+from common.chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
+from films import cycle
+from grading import grading
+from grading.overlay import Overlay, build
+from updating import learner
+from updating.cut import all_holes
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 COLUMN, LANE, LEFT, TOP, RADIUS = 78, 74, 66, 40, 12
@@ -47,7 +47,7 @@ SEEDS, LIMIT_MS = 20000, 60000
 EVENTS_MAX = 20  # so many can be followed
 LATER_SEARCHES, LATER_SEEDS = 2, 4000  # a mistake may do harm only under the faults of a later lesson
 REPLAY_LIMIT_MS, REPLAY_EVENTS_MAX = 10000, 90
-RECORDED = ("04", "05", "11")  # chapters whose fixtures use tests/harness/event_log.h
+RECORDED = ("04", "05", "11")  # chapters whose fixtures use tests/support/harness/event_log.h
 TIMELINE_STEP = "snapshots"  # of Raft: in its histories anything may happen but a change of members
 WORD_MAX = 16  # letters beside a dot
 LETTER, WORD_GAP = 7.3, 10  # words are set in a monospace font, so that their width is known

@@ -11,12 +11,12 @@ import re
 from dataclasses import dataclass, field
 from typing import Any, Hashable, Iterator, Sequence
 
-from film_panels import Panels, changes, logged_text
-from project_calls import Calls
-from project_events import CLIENT_IDS, Event, Run
-from project_labels import Sources, content_of, describe, duration, fate_of, is_visible, name_of
-from project_record import Frames
-from project_trace import FAULTS, Exchange, Line, exchanges_in
+from films.film_panels import Panels, changes, logged_text
+from project.project_calls import Calls
+from project.project_events import CLIENT_IDS, Event, Run
+from project.project_labels import Sources, content_of, describe, duration, fate_of, is_visible, name_of
+from project.project_record import Frames
+from project.project_trace import FAULTS, Exchange, Line, exchanges_in
 
 CHANGES_KEPT, ROUND_EVENTS_MAX, SECTORS_SHOWN, BYTES_SHOWN = 300, 16, 6, 32
 OTHERS_IN_A_GAP, OTHERS_IN_A_FILM = 150, 1500

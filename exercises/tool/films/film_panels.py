@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 from typing import Any, Iterator, Sequence
 
-from project_trace import Line
+from project.project_trace import Line
 
 LINES_SHOWN, LINE_MAX = 3, 160
 Links = set[tuple[int, int]]

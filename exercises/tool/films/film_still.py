@@ -5,7 +5,7 @@ import html
 import textwrap
 from typing import Any, Iterator
 
-import film
+from films import film
 
 WIDTH, EDGE, LETTER, TOP = 440, 4, 7.25, 28
 LETTERS_MAX = int((WIDTH - 2 * EDGE - 8) / LETTER)

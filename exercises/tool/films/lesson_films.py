@@ -1,6 +1,6 @@
 """The films that lessons show: `<!-- table: film MUTANT -->` names exercises/NN-name/films/MUTANT.json.
 
-That file is the failing history which the grader found for the mutant, or a run of tests/films/stories.py.
+That file is the failing history which the grader found for the mutant, or a run of tests/course/films/stories.py.
 GitHub shows the still picture beside it. `make soak CH=films` records both again.
 """
 from __future__ import annotations
@@ -8,9 +8,8 @@ from __future__ import annotations
 import os
 import re
 
-import cycle
-import film
-from chapter import ROOT, Trouble, read
+from common.chapter import ROOT, Trouble, read
+from films import cycle, film
 
 BLOCK = re.compile(r"^<!-- table: film (\S+) -->\n\n(.*?)\n\n.*?<!-- end -->", re.M | re.S)
 # In a lesson, the film's page leaves out its list of events, and tells the lesson how high it is.
@@ -46,7 +45,7 @@ def introduction(chapter: str, mutant: str) -> str:
 def picture(chapter: str, mutant: str) -> list[str]:
     found = load(chapter, mutant)
     title = found.title.replace("\u00a0", " ")
-    return [] if isinstance(found, cycle.Cycle) else [f"![{title}](../../exercises/{chapter}/films/{mutant}.svg)", ""]
+    return [] if isinstance(found, cycle.Cycle) else [f"![{title}](../../{chapter}/films/{mutant}.svg)", ""]
 
 
 def as_list(chapter: str, mutant: str) -> list[str]:

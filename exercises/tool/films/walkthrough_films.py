@@ -1,7 +1,7 @@
 """The films in the walkthrough: `<!-- table: run NAME ARGUMENTS -->` shows exercises/project/films/NAME.json.
 
 The arguments are those of `make film`, and three that edit its film: ROWS=2:9,-3: keeps these slices of its events,
-OPEN=1 opens its rounds, and TITLE= renames it. `tests/project/films --fill NAME` records it.
+OPEN=1 opens its rounds, and TITLE= renames it. `tests/course/project/films --fill NAME` records it.
 GitHub shows the still picture NAME.svg.
 """
 from __future__ import annotations
@@ -13,10 +13,10 @@ import shlex
 from pathlib import Path
 from typing import Any, Iterator
 
-import film
-from chapter import ROOT, Trouble
-from film_cluster import film_text
-from lesson_films import IN_A_FRAME
+from common.chapter import ROOT, Trouble
+from films import film
+from films.film_cluster import film_text
+from films.lesson_films import IN_A_FRAME
 
 FOLDER = "exercises/project/films"
 BLOCK = re.compile(r"^<!-- table: run (\S+) (.*?) -->\n.*?<!-- end -->", re.M | re.S)
@@ -35,7 +35,7 @@ def command_of(arguments: str) -> str:
 
 def load(name: str) -> film.Film:
     if not Path(ROOT, FOLDER, f"{name}.json").exists():
-        raise Trouble(f"there is no {FOLDER}/{name}.json; tests/project/films --fill {name} records it")
+        raise Trouble(f"there is no {FOLDER}/{name}.json; tests/course/project/films --fill {name} records it")
     return film.load(f"{ROOT}/{FOLDER}/{name}.json")
 
 

@@ -11,7 +11,7 @@ import functools
 import os
 import re
 
-from chapter import Trouble, read
+from common.chapter import Trouble, read
 
 # Words that always need a description. Ambiguous ones, such as "cut" and "look", are left to the author.
 PRIVATE_WORDS = re.compile(r"(?<![a-z])(tickets?|heirs?|patience|askers?|fates?|errands?|strangers?|drawers?|reigns?"

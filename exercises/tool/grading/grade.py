@@ -5,14 +5,11 @@ import shutil
 import subprocess
 import sys
 
-import cut
-import film
-import grading
-import learner
-import mine
-import update
-from chapter import DEBUGGER, WORK, Trouble, write
-from overlay import Overlay, build_reference, plain_environment
+from common.chapter import DEBUGGER, WORK, Trouble, write
+from films import film
+from grading import grading, mine
+from grading.overlay import Overlay, build_reference, plain_environment
+from updating import cut, learner, update
 
 ALSO_MAX = 5  # other red tests that are named
 SEEDS_MAX = 100

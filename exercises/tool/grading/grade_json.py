@@ -2,12 +2,10 @@
 import json
 from typing import Any
 
-import cfile
-import grade
-import grading
-import learner
-import overlay
-from chapter import Chapter, Trouble
+from common import cfile
+from common.chapter import Chapter, Trouble
+from grading import grade, grading, overlay
+from updating import learner
 
 
 def result_of(test: grading.Test) -> dict[str, Any]:

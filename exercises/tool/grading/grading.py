@@ -10,13 +10,11 @@ import time
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
-import cut
-import descriptions
-import header_choice
-import layout
-import old_numbers
-from chapter import BUILD, DEBUGGER, LEARNERS, ROOT, read, write
-from overlay import CORES, plain_environment
+from common import layout, old_numbers
+from common.chapter import BUILD, DEBUGGER, LEARNERS, ROOT, read, write
+from grading import descriptions, header_choice
+from grading.overlay import CORES, plain_environment
+from updating import cut
 
 LIMIT_MS, LIMIT_FACTOR = 2000, 20  # of a test: the factor times what the reference takes; at least this
 PATIENCE = 0.7         # the part of its limit after which a red test may only have been too slow: below harness_patience_ms
@@ -300,7 +298,7 @@ def is_learners(frame):
 
 def frames(lines, most=5):
     """The innermost frames, and below them each further place in the learner's files: the first may be a given helper."""
-    found = [match for match in map(FRAME.match, lines) if match and "tests/harness/" not in match[2]]
+    found = [match for match in map(FRAME.match, lines) if match and "tests/support/harness/" not in match[2]]
     found = [match for match in found if not match[1].startswith("cases_of_")]  # PROPERTY_TEST's wrapper
     kept = found[:most]
     for frame in filter(is_learners, found[most:]):

@@ -5,9 +5,8 @@ import functools
 import os
 import re
 
-import cfile
-import layout
-from chapter import Chapter, Hole, read
+from common import cfile, layout
+from common.chapter import Chapter, Hole, read
 
 
 @functools.cache

@@ -11,12 +11,12 @@ import random
 import re
 from pathlib import Path
 
-import grading
-import mutants
-import layout
-from chapter import BUILD, LEARNERS, WORK, Trouble, read, write
-from overlay import DIGESTS, Overlay, build_reference, remembered, run, shortened, tell_editors
-from source_file import encode
+from common import layout
+from common.chapter import BUILD, LEARNERS, WORK, Trouble, read, write
+from common.source_file import encode
+from grading import grading
+from grading.overlay import DIGESTS, Overlay, build_reference, remembered, run, shortened, tell_editors
+from mutation import mutants
 
 TEST = "test_hunt.c"
 MARK = ".planted"  # the hash of the patch's path: nobody reads the answer by accident

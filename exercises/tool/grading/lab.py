@@ -5,16 +5,15 @@ import os
 import re
 import sys
 
-import cfile
-import exam
-import grading
-import layout
-from chapter import BUILD, DEBUG_COMMAND, DEBUGGER, Chapter, Trouble, read, source_of, write
-from lab_files import LABS, Lab
-from overlay import Overlay, build, tell_editors
+from common import cfile, layout
+from common.chapter import BUILD, DEBUG_COMMAND, DEBUGGER, Chapter, Trouble, read, source_of, write
+from exam import exam
+from grading import grading
+from grading.lab_files import LABS, Lab
+from grading.overlay import Overlay, build, tell_editors
 
-# See tests/harness/lab_meter.h. An optimizer would turn loops into library calls, whose steps are not counted.
-INSTRUMENTATION = ["-O0", "-fsanitize-coverage=trace-pc", "-include", "tests/harness/lab_hooks.h"]
+# See tests/support/harness/lab_meter.h. An optimizer would turn loops into library calls, whose steps are not counted.
+INSTRUMENTATION = ["-O0", "-fsanitize-coverage=trace-pc", "-include", "tests/support/harness/lab_hooks.h"]
 INCLUDE = re.compile(r'^\s*#\s*include\s*"(.*?)"', re.M)
 COST = re.compile(r"^ *cost: (.*)\t(.*)\t(.*)\t(.*)\t(.*)$", re.M)
 

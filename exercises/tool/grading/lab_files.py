@@ -7,10 +7,10 @@ import re
 from types import SimpleNamespace
 from typing import NamedTuple
 
-import cfile
-import learner
-from chapter import LEARNERS, read
-from source_file import as_in_marks
+from common import cfile
+from common.chapter import LEARNERS, read
+from common.source_file import as_in_marks
+from updating import learner
 
 FOLDER = SimpleNamespace(learner=f"{LEARNERS}/labs/src", marks=f"{LEARNERS}/labs/src/.cairn")
 

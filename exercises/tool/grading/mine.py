@@ -14,14 +14,12 @@ import struct
 import sys
 import textwrap
 
-import cfile
-import cut
-import layout
-import learner
-import reachable
-from chapter import BUILD, WORK, Chapter, Trouble, read, source_of, with_holes, write
-from lab_files import LABS
-from overlay import Overlay, build, remembered
+from common import cfile, layout
+from common.chapter import BUILD, WORK, Chapter, Trouble, read, source_of, with_holes, write
+from grading import reachable
+from grading.lab_files import LABS
+from grading.overlay import Overlay, build, remembered
+from updating import cut, learner
 
 ENGINES = ("mem", "lsm", "btree", "rocksdb")
 COUNTER = struct.Struct("Q8s64s")  # struct call_counter of call_counts.c

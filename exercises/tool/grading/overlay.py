@@ -22,9 +22,9 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-import layout
-from chapter import BUILD, MAKE, ROOT, WORK, Trouble, read, source_of, write
-from source_file import encode
+from common import layout
+from common.chapter import BUILD, MAKE, ROOT, WORK, Trouble, read, source_of, write
+from common.source_file import encode
 
 # Learners' objects are checked for stray reads and writes, all of the program for leaks. The
 # reference's objects stay as they are: the memory allocator sees what they do with theirs, too.
@@ -193,7 +193,7 @@ class Overlay:
             command += self.more_flags
         key = hashlib.sha256(" ".join([*command, path]).encode() + b"\0" + encode(read(path)))
         for folder in [word for before, word in zip(command, command[1:]) if before == "-iquote"] + \
-                [os.path.dirname(path), "tests/harness"]:
+                [os.path.dirname(path), "tests/support/harness"]:
             key.update(DIGESTS.of(folder).encode())
         made = f"{OBJECTS}/{key.hexdigest()[:24]}.o"
         if not os.path.exists(made):
@@ -221,10 +221,10 @@ class Overlay:
         own = self.sources.get(chapter, {}).get(stem + ".c")
         if own and stem + ".c" not in hidden:
             return directory, own, True
-        if self.checked and place == "lib/arena":  # only then does it mark where each allocation ends
-            return directory, "lib/arena.c", True
-        if self.checked and self.more_flags and place == "lib/co":  # only then are leaks on coroutines found
-            return directory, "lib/co.c", True
+        if self.checked and place == "lib/base/arena":  # only then does it mark where each allocation ends
+            return directory, "lib/base/arena.c", True
+        if self.checked and self.more_flags and place == "lib/coroutines/co":  # only then are leaks on coroutines found
+            return directory, "lib/coroutines/co.c", True
         depends = read(word[:-2] + ".d").replace("\\\n", " ").split() if self.changed else []
         if not self.changed.intersection(depends):
             return None

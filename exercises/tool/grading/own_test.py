@@ -12,11 +12,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from chapter import BUILD, LEARNERS, ROOT, WORK, Chapter, Trouble, read, write
-from mutants import Patch
-from overlay import CHECKED_LINK, Overlay, build, plain_environment, remembered, run, shortened, tell_editors
-from project_limits import FILE_LIMIT_MB, MEMORY_LIMIT_MB, OUT_OF_MEMORY, run_limited
-from project_trace import read_end
+from common.chapter import BUILD, LEARNERS, ROOT, WORK, Chapter, Trouble, read, write
+from grading.overlay import CHECKED_LINK, Overlay, build, plain_environment, remembered, run, shortened, tell_editors
+from mutation.mutants import Patch
+from project.project_limits import FILE_LIMIT_MB, MEMORY_LIMIT_MB, OUT_OF_MEMORY, run_limited
+from project.project_trace import read_end
 
 MODULE = "plain_counter.c"
 SUITE = "tests/03-rpc/test_plain_counter"

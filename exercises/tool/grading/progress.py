@@ -7,16 +7,15 @@ import textwrap
 from pathlib import Path
 from typing import Iterator
 
-import learner
-import project_steps
-import route
-import warmup
-from challenge_files import Challenge, all_challenges
-from challenge_score import show
-from chapter import Chapter, with_holes
-from course_map import SUBJECTS, Subject, subject_of_chapter
-from lab_files import LABS
-from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
+from common.chapter import Chapter, with_holes
+from grading.lab_files import LABS
+from pages import route
+from pages.course_map import SUBJECTS, Subject, subject_of_chapter
+from project import project_steps, warmup
+from project.challenge_files import Challenge, all_challenges
+from project.challenge_score import show
+from project.project_build import REQUIRED_STAGES, page_of, walkthrough_pages
+from updating import learner
 
 PASSED, OPEN, OPTIONAL, TAKEN, EDITED = "#", ".", "-", "s", "~"
 STATES = {PASSED: "passed", TAKEN: "solution taken", EDITED: "edited after passing", OPEN: "to do"}
@@ -48,7 +47,7 @@ def lesson_marks(chapter: Chapter) -> str:
 
 def design_marks(chapter: Chapter) -> list[str]:
     """The chapter's "Design it yourself": a lab, a part of the examination, or a stage of the project."""
-    import exam  # the handout has neither chapters nor this module
+    from exam import exam  # the handout has neither chapters nor this module
     for lab in LABS:
         if lab.chapter == chapter.name:
             mark = EDITED if lab.was_edited() else PASSED

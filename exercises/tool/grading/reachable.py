@@ -6,7 +6,7 @@ include a function that no particular run calls.
 import re
 from collections.abc import Iterable, Iterator
 
-import cfile
+from common import cfile
 
 NAME = re.compile(r"(?<![.\w])(?<!->)[A-Za-z_]\w*")  # not a field
 MACRO = re.compile(r"^[ \t]*#define (\w+)((?:\\\n|[^\n])*)", re.M)

@@ -22,12 +22,10 @@ import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-import cfile
-import grade
-import grading
-import layout
-from chapter import BUILD, WORK, Chapter, Trouble, read, with_patches, write
-from overlay import CORES, Overlay, build_reference
+from common import cfile, layout
+from common.chapter import BUILD, WORK, Chapter, Trouble, read, with_patches, write
+from grading import grade, grading
+from grading.overlay import CORES, Overlay, build_reference
 
 TABLE = f"{BUILD}/MUTANTS.md"
 CACHE = f"{BUILD}/exercise/verdicts"

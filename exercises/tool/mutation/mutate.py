@@ -14,12 +14,12 @@ import time
 from contextlib import closing
 from typing import Generator
 
-import grading
-import mutations
-import selection
-from chapter import BUILD, WORK, Chapter, Trouble, with_holes, write
-from mutations import Mutation
-from overlay import CORES, Overlay, build_reference, plain_environment
+from common import selection
+from common.chapter import BUILD, WORK, Chapter, Trouble, with_holes, write
+from grading import grading
+from grading.overlay import CORES, Overlay, build_reference, plain_environment
+from mutation import mutations
+from mutation.mutations import Mutation
 
 CONTROL_LIMIT_MS = 300000
 HANG_MIN_MS, HANG_FACTOR = 5000, 10  # a hang exceeds both this time and this multiple of the unmutated run

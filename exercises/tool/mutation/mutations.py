@@ -3,7 +3,7 @@ import hashlib
 import re
 from typing import Iterator, NamedTuple
 
-import cfile
+from common import cfile
 
 SWAPS = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==", "&&": "||", "||": "&&", "+": "-"}
 # The sources are formatted, so a binary operator has white space on both sides.

@@ -12,21 +12,14 @@ import os
 import re
 import subprocess
 
-import cfile
-import command_list
-import descriptions
-import excerpts
-import function_list
-import lesson_films
-import metric_list
-import reading_list
-import route
-import source_list
-import walkthrough_films
-from chapter import BUILD, Chapter, Trouble, read
-from course_map import ROUTE, subject_of_chapter
-from overlay import build
-from pages import Page, lessons_of
+from common import cfile
+from common.chapter import BUILD, Chapter, Trouble, read
+from films import lesson_films, walkthrough_films
+from grading import descriptions
+from grading.overlay import build
+from pages import command_list, excerpts, function_list, metric_list, reading_list, route, source_list
+from pages.course_map import ROUTE, subject_of_chapter
+from pages.pages import Page, lessons_of
 
 WORDS_A_MINUTE = (230, 150)
 LINES_READ_A_MINUTE = (20, 8)
@@ -230,7 +223,7 @@ def block_opening(page, _):
     number = page.chapter[:2]
     layer = subject_of_chapter(number).chapters.get(number)
     if not layer:
-        raise Trouble("add the chapter to SUBJECTS in exercises/tool/course_map.py, and run `make diagrams`")
+        raise Trouble("add the chapter to SUBJECTS in exercises/tool/pages/course_map.py, and run `make diagrams`")
     lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/stack-{number}.svg)"]
     if route.is_optional(page.path):
         following = link_to(Page(route.next_required(page.path)), page)

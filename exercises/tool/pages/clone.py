@@ -30,8 +30,8 @@ import tempfile
 import threading
 import time
 
-from chapter import ROOT, Trouble, read
-from grading import slowdown
+from common.chapter import ROOT, Trouble, read
+from grading.grading import slowdown
 
 PLACE = "/tmp/cairn"           # of the clone, for who runs in it
 RUNS_SUITES = re.compile(r"^\$ .*\bmake( +(?!(node|run|help)\b)|$)", re.M)
@@ -193,8 +193,8 @@ def follows_first_page(path: str, text: str) -> bool:
 
 
 def inside(path, clone, how):
-    import transcripts
-    from pages import Page
+    from pages import transcripts
+    from pages.pages import Page
 
     os.chdir(ROOT)
     page = Page(path, sys.stdin.read())

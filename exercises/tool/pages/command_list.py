@@ -2,8 +2,8 @@
 import re
 import subprocess
 
-from chapter import BUILD
-from overlay import build
+from common.chapter import BUILD
+from grading.overlay import build
 
 FORWARDED = "Passed on to the nodes (see cairnd --help):"
 

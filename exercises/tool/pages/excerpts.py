@@ -5,8 +5,8 @@ import glob
 import os
 import re
 
-import cfile
-from chapter import Trouble, read
+from common import cfile
+from common.chapter import Trouble, read
 
 MARK = r'"(?:\\.|[^"\\])*"|\$'  # a text that a line contains, or $ for the last line
 RANGE = re.compile(rf"({MARK})(?:\s*\.\.\s*({MARK}))?")

@@ -4,8 +4,8 @@ import subprocess
 from collections import defaultdict
 from dataclasses import dataclass, field
 
-from chapter import BUILD, Trouble
-from overlay import build
+from common.chapter import BUILD, Trouble
+from grading.overlay import build
 
 PROGRAM = "docs/list_functions"
 # The binder's own functions, which no statement names.

@@ -1,5 +1,5 @@
 """`make lessons [CH=01] [LESSON=1.2] [PAGE=README.md] [TRANSCRIPTS=0]` fills in what pages quote; `check` is what
-tests/lessons/run asks, and writes nothing."""
+tests/course/lessons/run asks, and writes nothing."""
 import os
 import re
 import shutil
@@ -7,20 +7,13 @@ import subprocess
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
-import blocks
-import clone
-import excerpts
-import layout
-import links
-import owners
-import rules
-import transcripts
-import verdicts
-from chapter import BUILD, MAKE, Chapter, Trouble, named, names, with_holes, write
-from overlay import plain_environment
-from numbering import with_chapters
-from pages import Complaint, Page, all_pages, lessons_of, solutions_of, tracked_files
-from terminal import MORE, SHELL
+from common import layout, verdicts
+from common.chapter import BUILD, MAKE, Chapter, Trouble, named, names, with_holes, write
+from common.numbering import with_chapters
+from grading.overlay import plain_environment
+from pages import blocks, clone, excerpts, links, owners, rules, transcripts
+from pages.pages import Complaint, Page, all_pages, lessons_of, solutions_of, tracked_files
+from pages.terminal import MORE, SHELL
 
 
 # Commands that may use any part of the project; all others use the chapters that they name.

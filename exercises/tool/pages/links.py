@@ -4,8 +4,8 @@ import os
 import re
 import urllib.parse
 
-from chapter import read
-from pages import Page, tracked_files
+from common.chapter import read
+from pages.pages import Page, tracked_files
 
 LINK = re.compile(r"(!?)\[((?:[^\[\]]|\[[^\]]*\])*)\]\(\s*<?([^)\s>]+)>?(?:\s+\"[^\"]*\")?\s*\)")
 HTML = re.compile(r"<(a|img)\b([^>]*)>")

@@ -6,8 +6,8 @@ import re
 import shutil
 import subprocess
 
-import layout
-from chapter import Trouble, names, write
+from common import layout
+from common.chapter import Trouble, names, write
 
 TEMPLATES = {
     "chapters/{chapter}/src/{name}.h": '''/* {name}.h - what the module is for, in a sentence.
@@ -290,7 +290,7 @@ $ echo 5 | build/{chapter}/node
 
 ## The idea
 
-![Numbers come in below a limit and go out again](../../diagrams/{name}.svg)
+![Numbers come in below a limit and go out again](../../../diagrams/{name}.svg)
 
 **Standard terms** ([glossary](../glossary.md#textbook-terms)). Refusing work beyond a limit is
 *admission control*.

@@ -13,13 +13,12 @@ import os
 import re
 import subprocess
 
-import cfile
-import excerpts
-import layout
-from chapter import BUILD, Trouble, read
-from numbering import lessons_in
-from overlay import build
-from pages import Complaint, lessons_of, solutions_of, reading_page
+from common import cfile, layout
+from common.chapter import BUILD, Trouble, read
+from common.numbering import lessons_in
+from grading.overlay import build
+from pages import excerpts
+from pages.pages import Complaint, lessons_of, solutions_of, reading_page
 
 DISPATCH = re.compile(r"^<!-- *dispatch: *(\S+) *-> *(\S+?): *(.+?) *-->$", re.M)
 

@@ -8,8 +8,8 @@ import os
 import re
 import subprocess
 
-from chapter import read, source_of
-from numbering import FINAL_LESSON, lesson_at, lessons_in
+from common.chapter import read, source_of
+from common.numbering import FINAL_LESSON, lesson_at, lessons_in
 
 FENCE = re.compile(r"^( {0,3})(`{3,})([^`]*)$")
 COMMENT_CODE = re.compile(r"^<!-- *code: *(.*?) *-->$")
@@ -201,4 +201,4 @@ def tracked_files():
 
 
 def all_pages():
-    return [path for path in tracked_files() if path.endswith(".md") and not path.startswith("tests/lessons/")]
+    return [path for path in tracked_files() if path.endswith(".md") and not path.startswith("tests/course/lessons/")]

@@ -11,11 +11,11 @@ from __future__ import annotations
 import os
 import re
 
-import layout
-import owners
-from chapter import Chapter, Trouble, names, read
-from numbering import Lesson
-from pages import reading_page
+from common import layout
+from common.chapter import Chapter, Trouble, names, read
+from common.numbering import Lesson
+from pages import owners
+from pages.pages import reading_page
 
 DESCRIPTION = re.compile(r"^<!-- folder (\S+)/: (.+?) -->$", re.M)
 

@@ -5,9 +5,9 @@ import functools
 import itertools
 from typing import NamedTuple
 
-from chapter import names
-from course_map import ROUTE
-from numbering import Lesson, lessons_in
+from common.chapter import names
+from common.numbering import Lesson, lessons_in
+from pages.course_map import ROUTE
 
 FIRST_PAGE = "exercises/warmup/README.md"
 LAST_PAGE = "final/README.md"

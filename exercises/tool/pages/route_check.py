@@ -9,9 +9,9 @@ import os
 import re
 from collections.abc import Iterator
 
-import route
-from chapter import Chapter, read, with_holes
-from pages import Page, all_pages
+from common.chapter import Chapter, read, with_holes
+from pages import route
+from pages.pages import Page, all_pages
 
 Problem = tuple[str, int, str]  # path, line, message
 SENTENCE = re.compile(r"\S.*?(?:[.?!]\)?\s|\n\n|\Z)", re.S)

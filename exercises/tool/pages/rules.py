@@ -8,16 +8,15 @@ import os
 import re
 import string
 
-import cfile
-from blocks import excerpt_lines, holes_of
-import layout
-import route
-from chapter import Trouble, read, source_of, with_holes
-from excerpts import LANGUAGES, SPEC, find
-from numbering import with_chapters
-from pages import Page, lessons_of, reading_page
-from terminal import MORE, SHELL
-from transcripts import parse_options, parse_steps
+from common import cfile, layout
+from common.chapter import Trouble, read, source_of, with_holes
+from common.numbering import with_chapters
+from pages import route
+from pages.blocks import excerpt_lines, holes_of
+from pages.excerpts import LANGUAGES, SPEC, find
+from pages.pages import Page, lessons_of, reading_page
+from pages.terminal import MORE, SHELL
+from pages.transcripts import parse_options, parse_steps
 
 SECTIONS = ["The problem", "What you will be able to do", "The idea", "Predict before you run", "The contract",
             "Your turn", "Try it", "One way to write it", "What real systems do", "Questions", "The new node"]
@@ -70,7 +69,7 @@ def check_names(page):
 
 def check_fences(page):
     for fence in page.fences:
-        # The snippets of the project's walkthrough are checked by tests/project/walkthrough.
+        # The snippets of the project's walkthrough are checked by tests/course/project/walkthrough.
         if fence.lang in LANGUAGES.values() and fence.code is None and "/walkthrough/" not in page.path:
             page.complain(fence.line, f"a ```{fence.lang} fence is never typed: put `<!-- code: FILE:NAME -->` above it",
                           mend=False)

@@ -2,7 +2,7 @@
 
     solved.py PAGE chapter|course [MUTANT]
 
-The reference's solutions go into the learner's files, and are marked as passed without a run, since tests/exercises
+The reference's solutions go into the learner's files, and are marked as passed without a run, since tests/course/exercises
 proves that they pass. A mutant then stands for the edit that the page asks the reader to make by hand.
 """
 from __future__ import annotations
@@ -13,10 +13,10 @@ import shutil
 import subprocess
 import sys
 
-import learner
-import route
-from chapter import Chapter, Trouble, read
-from clone import MARK
+from common.chapter import Chapter, Trouble, read
+from pages import route
+from pages.clone import MARK
+from updating import learner
 
 
 def lessons_up_to(page: str, scope: str) -> dict[str, list[str]]:

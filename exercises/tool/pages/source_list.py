@@ -11,10 +11,10 @@ from __future__ import annotations
 import os
 import re
 
-import reading_list
-from chapter import Chapter, names, read
-from numbering import Lesson
-from pages import Page, reading_page
+from common.chapter import Chapter, names, read
+from common.numbering import Lesson
+from pages import reading_list
+from pages.pages import Page, reading_page
 
 STATED = re.compile(r"\]\(([^)]+)\)&nbsp;\((\d+)\)")
 TOLERANCE_SHARE, TOLERANCE_LINES = 0.15, 15

@@ -14,8 +14,8 @@ import subprocess
 import sys
 import time
 
-from grading import slowdown
-from terminal import COLUMNS, KEYS, MORE, SHELL, Terminal
+from grading.grading import slowdown
+from pages.terminal import COLUMNS, KEYS, MORE, SHELL, Terminal
 
 PROMPT = re.compile(r"^((?:\w[\w.:-]*[=*!($^'\"-]*> |\(gdb\) |node \d> |\w[\w.-]*=# ))")
 LIMIT_S = 60
@@ -149,7 +149,7 @@ class Run:
                 step.seconds = time.monotonic() - start
 
     def prepare_learner(self, part):
-        command = [sys.executable, "-B", "exercises/tool/solved.py", self.page.path, part.learner["solved"],
+        command = [sys.executable, "-B", "exercises/tool/pages/solved.py", self.page.path, part.learner["solved"],
                    part.learner.get("bug", "")]
         done = subprocess.run([*self.launcher, *command], cwd=self.directory, env=self.environment, text=True,
                               capture_output=True, check=False)

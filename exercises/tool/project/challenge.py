@@ -13,14 +13,14 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from challenge_files import BASE_STAGE, FOLDER, Challenge, all_challenges, find_challenge, solved, write_sources
-from challenge_score import Score, describe_targets, render, show
-from chapter import Trouble
-from project_build import WORK, build_program, build_support, page_of
-from project_grade import Scenario, list_scenarios, run_scenario, seeds_of
-from project_options import Options, number, run_command, source_argument
-from project_report import explain, print_failure
-from project_steps import SOURCES, fingerprint, load_marks, save_marks
+from common.chapter import Trouble
+from project.challenge_files import BASE_STAGE, FOLDER, Challenge, all_challenges, find_challenge, solved, write_sources
+from project.challenge_score import Score, describe_targets, render, show
+from project.project_build import WORK, build_program, build_support, page_of
+from project.project_grade import Scenario, list_scenarios, run_scenario, seeds_of
+from project.project_options import Options, number, run_command, source_argument
+from project.project_report import explain, print_failure
+from project.project_steps import SOURCES, fingerprint, load_marks, save_marks
 
 Result = dict[str, Any]  # of one test
 

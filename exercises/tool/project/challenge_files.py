@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Iterable, NamedTuple
 
-from chapter import Trouble
-from project_build import PROJECT, REQUIRED_STAGES, reference
-from project_mistakes import Edit, apply_edits
-from project_snippets import Sources
+from common.chapter import Trouble
+from project.project_build import PROJECT, REQUIRED_STAGES, reference
+from project.project_mistakes import Edit, apply_edits
+from project.project_snippets import Sources
 
 FOLDER = PROJECT / "challenges"
 BASE_STAGE = REQUIRED_STAGES[-1]  # solutions are changes to its reference

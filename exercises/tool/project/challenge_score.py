@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from challenge_files import Challenge
+from project.challenge_files import Challenge
 
 BAR_COLUMNS = 44
 

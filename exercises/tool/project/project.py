@@ -12,20 +12,18 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Callable, Optional
 
-import project_film
-import project_run
-import project_steps
-from chapter import Trouble
-from film_cluster import counted
-from project_build import REQUIRED_STAGES, WORK, folder_of, page_of, write_reference
-from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_seed,
-                           seeds_of)
-from project_mistakes import symptom_of
-from project_options import (Options, build, number, run_command, scenarios_of, select, select_mistake,
-                             source_argument, stage_of, step_of)
-from project_report import explain, print_failure
-from project_steps import SOURCES, checkpoint_tests, describe_next, describe_repair, step_of_test, steps_of
-from project_trace import RUNAWAYS, Kind, last_line, read_trace
+from common.chapter import Trouble
+from films.film_cluster import counted
+from project import project_film, project_run, project_steps
+from project.project_build import REQUIRED_STAGES, WORK, folder_of, page_of, write_reference
+from project.project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_seed,
+                                   seeds_of)
+from project.project_mistakes import symptom_of
+from project.project_options import (Options, build, number, run_command, scenarios_of, select, select_mistake,
+                                     source_argument, stage_of, step_of)
+from project.project_report import explain, print_failure
+from project.project_steps import SOURCES, checkpoint_tests, describe_next, describe_repair, step_of_test, steps_of
+from project.project_trace import RUNAWAYS, Kind, last_line, read_trace
 
 Outcomes = dict[Scenario, Optional[Failure]]
 LOG_LINES_SHOWN = 20

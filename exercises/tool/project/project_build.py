@@ -12,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Sequence
 
-from chapter import BUILD, MAKE, ROOT, Trouble, read
-from project_snippets import Sources, apply_page
+from common.chapter import BUILD, MAKE, ROOT, Trouble, read
+from project.project_snippets import Sources, apply_page
 
 PROJECT = Path("exercises/project")
 WORK = Path(BUILD) / "project"
@@ -122,7 +122,7 @@ def check_symbols(source: Path, compiled: Path) -> None:
     """State outside env would be shared by the simulated nodes and would survive their crashes."""
     for name, section in symbols_of(compiled):
         if section in ("*UND*", "undefined") and BYPASSES_ENV.fullmatch(name):
-            raise Trouble(f"{source} calls {name}. Use lib/env.h for time, randomness, network and disk.")
+            raise Trouble(f"{source} calls {name}. Use lib/env/env.h for time, randomness, network and disk.")
         if WRITABLE_SECTION.match(section) and not name.startswith(("__", ".", "$")):
             raise Trouble(f"{source}: `{name}` is a writable global or static variable, which all simulated nodes "
                           "would share. Make it const, or move it into a struct that node_start allocates.")

@@ -9,9 +9,9 @@ import textwrap
 from dataclasses import dataclass, field
 from typing import Iterator, Sequence
 
-from project_events import Event, Run
-from project_labels import Sources
-from project_record import Blocks, Frame, Frames
+from project.project_events import Event, Run
+from project.project_labels import Sources
+from project.project_record import Blocks, Frame, Frames
 
 ROUTINE_SHARE = 0.95  # a line that runs for so many of all messages only dispatches them
 FUNCTION_LINES_MAX, DISPATCHER_LINES_MAX, FOCUS_FRAMES, LINE_WIDTH = 24, 10, 3, 124

@@ -1,13 +1,13 @@
 """The sections of a report that come from a replay. Each function also marks its events in the film."""
 from __future__ import annotations
 
-from project_events import Event
-from project_explain import verb_of
-from project_labels import duration, is_visible, listing, numbered
-from project_moments import changes_of
-from project_record import Frames
-from project_replay import CHAIN_SHOWN, LOSSES_SHOWN, Investigation
-from project_stalls import describe_finding, find_causes
+from project.project_events import Event
+from project.project_explain import verb_of
+from project.project_labels import duration, is_visible, listing, numbered
+from project.project_moments import changes_of
+from project.project_record import Frames
+from project.project_replay import CHAIN_SHOWN, LOSSES_SHOWN, Investigation
+from project.project_stalls import describe_finding, find_causes
 
 Sections = dict[str, list[str]]
 HANDLERS = ("receipt", "timer", "boot", "apply")

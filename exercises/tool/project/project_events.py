@@ -10,8 +10,8 @@ import collections
 from dataclasses import dataclass, field
 from typing import Any, Iterator
 
-from project_record import Blocks, Frame, Frames, Record, Recording
-from project_trace import Line, group_of, unquoted
+from project.project_record import Blocks, Frame, Frames, Record, Recording
+from project.project_trace import Line, group_of, unquoted
 
 CLIENT_IDS = 100  # as in recorder.c
 SHORT_US = 20_000  # a timer this short postpones work, and a message this slow is late

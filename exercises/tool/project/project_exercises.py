@@ -5,9 +5,9 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-from chapter import Trouble
-from project_snippets import SNIPPET, Snippet, definitions
-from project_steps import STUB_MARK
+from common.chapter import Trouble
+from project.project_snippets import SNIPPET, Snippet, definitions
+from project.project_steps import STUB_MARK
 
 EXERCISE = re.compile(r'^\*\*(?P<kind>Exercise|Task)\.\*\* (?P<text>.*?)\n\n(?:\*\*Test:\*\* (?P<goal>.*?)\n\n)?'
                       r'<details markdown="1"><summary>[^\n]*\n\n(?P<answer>.*?)^</details>$', re.M | re.S)

@@ -6,8 +6,8 @@ import re
 from pathlib import Path
 from typing import Iterator
 
-from project_grade import KINDS_BY_STATUS, Failure, Scenario, execute, run_seed, select_requests, topic_of
-from project_trace import FAULTS, RUNAWAYS, Kind, Line, exchanges_in, group_of, last_line, read_trace
+from project.project_grade import KINDS_BY_STATUS, Failure, Scenario, execute, run_seed, select_requests, topic_of
+from project.project_trace import FAULTS, RUNAWAYS, Kind, Line, exchanges_in, group_of, last_line, read_trace
 
 SHRINK_RUNS, SHRINK_TRACE_BYTES = 60, 90_000_000  # limits that do not depend on the machine's speed
 SHRINK_CPU_S = 5  # for one run. A storm of messages takes longer, and shrinking it would take minutes.

@@ -9,22 +9,22 @@ import sys
 from pathlib import Path
 from typing import NoReturn
 
-import challenge
-import film
-from challenge_files import find_challenge
-from chapter import DEBUGGER, Trouble
-from film_cluster import Builder, Replay, Row, Selection, counted, film_text
-from film_panels import changes
-from project_build import build_support, page_of
-from project_events import Event
-from project_grade import Failure, Scenario, list_scenarios, run_scenario, run_seed, seeds_of
-from project_labels import describe, duration, is_visible, listing
-from project_options import (Options, build, film_command, number, run_command, scenarios_of, select, select_mistake,
-                             stage_of, step_of)
-from project_record import FOREVER_US, Window, build_replay
-from project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
-from project_report import explain, print_failure
-from project_trace import FAULTS, Exchange, Line, exchanges_in, read_trace
+from common.chapter import DEBUGGER, Trouble
+from films import film
+from films.film_cluster import Builder, Replay, Row, Selection, counted, film_text
+from films.film_panels import changes
+from project import challenge
+from project.challenge_files import find_challenge
+from project.project_build import build_support, page_of
+from project.project_events import Event
+from project.project_grade import Failure, Scenario, list_scenarios, run_scenario, run_seed, seeds_of
+from project.project_labels import describe, duration, is_visible, listing
+from project.project_options import (Options, build, film_command, number, run_command, scenarios_of, select, select_mistake,
+                                     stage_of, step_of)
+from project.project_record import FOREVER_US, Window, build_replay
+from project.project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
+from project.project_report import explain, print_failure
+from project.project_trace import FAULTS, Exchange, Line, exchanges_in, read_trace
 
 TYPICAL_AMONG = 10  # without TEST=, the first test with so many such requests is taken
 MOMENT_BEFORE_US, MOMENT_AFTER_US, MOMENT_EVENTS = 5_000, 1_000_000, 400

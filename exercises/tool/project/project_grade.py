@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator, NamedTuple
 
-import film
-from film_cluster import Replay, Selection, failure_rows, film_text
-from project_build import folder_of, page_of, run_tool, stages_before
-from project_limits import FILE_LIMIT_MB, MEMORY_LIMIT_MB, OUT_OF_MEMORY, run_limited, shorten
-from project_record import Frame, source_finder
-from project_trace import FAULTS, Kind, Line, last_line, read_end, read_trace
+from films import film
+from films.film_cluster import Replay, Selection, failure_rows, film_text
+from project.project_build import folder_of, page_of, run_tool, stages_before
+from project.project_limits import FILE_LIMIT_MB, MEMORY_LIMIT_MB, OUT_OF_MEMORY, run_limited, shorten
+from project.project_record import Frame, source_finder
+from project.project_trace import FAULTS, Kind, Line, last_line, read_end, read_trace
 
 CPU_LIMIT_S = 20
 OUTPUT_BYTES_READ = 64_000  # from the end; an endless loop can fill the file

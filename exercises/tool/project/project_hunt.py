@@ -11,11 +11,11 @@ import subprocess
 import textwrap
 from pathlib import Path
 
-import project
-from chapter import LEARNERS, Trouble
-from project_build import build_support, compile_folder, write_reference
-from project_mistakes import HUNT_MARK, Mistake, apply_edits, mistakes_of
-from project_options import Options, stage_of
+from common.chapter import LEARNERS, Trouble
+from project import project
+from project.project_build import build_support, compile_folder, write_reference
+from project.project_mistakes import HUNT_MARK, Mistake, apply_edits, mistakes_of
+from project.project_options import Options, stage_of
 
 
 def key_of(mistake: Mistake) -> str:

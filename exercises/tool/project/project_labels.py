@@ -7,9 +7,9 @@ import re
 from pathlib import Path
 from typing import Iterable, Iterator
 
-from project_build import files_in
-from project_events import CLIENT_IDS, Event
-from project_record import Frame, Frames
+from project.project_build import files_in
+from project.project_events import CLIENT_IDS, Event
+from project.project_record import Frame, Frames
 
 PROTOCOL_WORDS = "ONCE GET PUT DEL ADD OK VALUE NONE BEGIN COMMIT CREATE INSERT UPDATE SELECT"
 COMMENT = re.compile(r"/\*.*?\*/|//[^\n]*", re.S)

@@ -9,9 +9,9 @@ import textwrap
 from pathlib import Path
 from typing import Iterable, NamedTuple
 
-from chapter import Trouble
-from project_build import PROJECT, STAGES, page_of
-from project_steps import steps_of
+from common.chapter import Trouble
+from project.project_build import PROJECT, STAGES, page_of
+from project.project_steps import steps_of
 
 FOLDER = PROJECT / "mistakes"
 HUNT_MARK = ".planted"  # in the folder of a hunt

@@ -3,9 +3,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from project_explain import RECENT_MS, Case
-from project_grade import execute
-from project_trace import Kind, Line, group_of, last_line
+from project.project_explain import RECENT_MS, Case
+from project.project_grade import execute
+from project.project_trace import Kind, Line, group_of, last_line
 
 
 class Moment(NamedTuple):
@@ -53,7 +53,7 @@ def last_load(case: Case, node: int) -> list[Moment]:
 
 
 def unreadable_write(case: Case) -> list[Moment]:
-    """See grader/recovery.c."""
+    """See grader/checks/recovery.c."""
     trace = case.program.with_name("bisect.trace")
     execute(case.program, case.scenario, case.failure.seed, trace, case.failure.rounds,
             CAIRN_BISECT_START=case.end.fields["start"])

@@ -12,11 +12,11 @@ import textwrap
 from pathlib import Path
 from typing import Callable, Sequence
 
-from chapter import BUILD, Trouble
-from project_build import STAGES, WORK, build_program, build_support, write_reference
-from project_grade import Scenario, format_rounds, list_scenarios
-from project_mistakes import apply_edits, find_mistake
-from project_steps import SOURCES, Step, steps_of, tests_of
+from common.chapter import BUILD, Trouble
+from project.project_build import STAGES, WORK, build_program, build_support, write_reference
+from project.project_grade import Scenario, format_rounds, list_scenarios
+from project.project_mistakes import apply_edits, find_mistake
+from project.project_steps import SOURCES, Step, steps_of, tests_of
 
 Options = dict[str, str]
 CHECKPOINT_SEEDS = 100

@@ -1,6 +1,6 @@
 """Replays a run of the project with grader/recorder.c, and reads its records.
 
-The replay is a second program, so grading is not slowed down. It has the probes of lib/probe.h, and the learner's
+The replay is a second program, so grading is not slowed down. It has the probes of lib/observe/probe.h, and the learner's
 files are compiled with -O0, because an optimizer merges the lines of different sends. Its environment controls it:
 
   CAIRN_RECORD          the file for the records
@@ -8,7 +8,7 @@ files are compiled with -O0, because an optimizer merges the lines of different 
   CAIRN_RECORD_CPU_S    after so much CPU time, the last window begins at once
   CAIRN_RECORD_AT       the number of an event: recorder_stop_here is called there, and no window opens long before it
 
-A record is a line with the fields of Record. Its kind is one of lib/probe.h, or:
+A record is a line with the fields of Record. Its kind is one of lib/observe/probe.h, or:
 
   [ ]  a window begins or ends      b  a node starts         B  the basic blocks that have run since the last B
   T    line `object` of the trace   F  a disk operation      U  a power cut has undone or torn write number `object`
@@ -25,12 +25,12 @@ import subprocess
 from pathlib import Path
 from typing import Callable, NamedTuple, Sequence
 
-from chapter import Trouble
-from project_build import compile_files, files_in, folder_of, lib_objects, link, remembered
-from project_limits import run_limited
+from common.chapter import Trouble
+from project.project_build import compile_files, files_in, folder_of, lib_objects, link, remembered
+from project.project_limits import run_limited
 
 SIMULATOR = "chapters/06-simulation/src"
-PROBED = ("lib/co.c", "lib/env.c", "lib/env_stream.c", "lib/env_timer.c", f"{SIMULATOR}/env_sim_net.c",
+PROBED = ("lib/coroutines/co.c", "lib/env/env.c", "lib/env/env_stream.c", "lib/env/env_timer.c", f"{SIMULATOR}/env_sim_net.c",
           f"{SIMULATOR}/env_sim_work.c")
 REPLAY_CPU_LIMIT_S = 60
 WINDOWS_MAX = 64  # as in recorder.c

@@ -5,18 +5,18 @@ import collections
 from pathlib import Path
 from typing import Hashable, Iterable
 
-from chapter import Trouble
-from film_cluster import Replay, Selection
-from film_panels import changes
-from project_events import Event, Run
-from project_explain import Case
-from project_grade import (TOPIC_ALWAYS_SHOWN, Scenario, describe as describe_lines, format_rounds, own_frames,
-                           select_history)
-from project_labels import Sources, describe, is_visible, label_events
-from project_moments import find_moments
-from project_record import FOREVER_US, Window, record
-from project_stalls import key_of
-from project_trace import RUNAWAYS, Exchange, Kind, Line, format_line, group_of
+from common.chapter import Trouble
+from films.film_cluster import Replay, Selection
+from films.film_panels import changes
+from project.project_events import Event, Run
+from project.project_explain import Case
+from project.project_grade import (TOPIC_ALWAYS_SHOWN, Scenario, describe as describe_lines, format_rounds, own_frames,
+                                   select_history)
+from project.project_labels import Sources, describe, is_visible, label_events
+from project.project_moments import find_moments
+from project.project_record import FOREVER_US, Window, record
+from project.project_stalls import key_of
+from project.project_trace import RUNAWAYS, Exchange, Kind, Line, format_line, group_of
 
 MARGIN_US, LAST_US, LAST_LINES, STALL_US = 15_000, 1_500_000, 250, 5_000_000
 RECORDS_AROUND, RECORDS_LAST, RECORDS_STALLED = 2_500, 60_000, 16_000

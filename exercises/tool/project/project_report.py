@@ -6,15 +6,15 @@ import textwrap
 from pathlib import Path
 from typing import Callable, NamedTuple, Sequence
 
-from chapter import DEBUG_COMMAND, Trouble
-from project_build import folder_of, walkthrough_pages
-from project_causes import Sections, earlier_turns, last_election, last_requests, last_turn, lost_writes, stall
-from project_explain import Case, shrink
-from project_grade import Failure, Scenario, format_rounds, save_film
-from project_mistakes import HUNT_MARK, mistakes_of, mistakes_page_of, symptom_of
-from project_options import Options, film_command, source_argument, step_of
-from project_replay import Investigation, write_trace
-from project_trace import TRACE_BYTES_READ, Kind
+from common.chapter import DEBUG_COMMAND, Trouble
+from project.project_build import folder_of, walkthrough_pages
+from project.project_causes import Sections, earlier_turns, last_election, last_requests, last_turn, lost_writes, stall
+from project.project_explain import Case, shrink
+from project.project_grade import Failure, Scenario, format_rounds, save_film
+from project.project_mistakes import HUNT_MARK, mistakes_of, mistakes_page_of, symptom_of
+from project.project_options import Options, film_command, source_argument, step_of
+from project.project_replay import Investigation, write_trace
+from project.project_trace import TRACE_BYTES_READ, Kind
 
 MISTAKES_MAX = 3  # a symptom that more mistakes share says too little
 

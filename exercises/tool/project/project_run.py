@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 from typing import BinaryIO
 
-from chapter import Trouble
+from common.chapter import Trouble
 
 HELP = r"Type a request, or \node N (connect to it), \kill N, \start N, \q."
 TIMEOUT_S = 10

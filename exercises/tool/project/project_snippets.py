@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-from chapter import Trouble
+from common.chapter import Trouble
 
 Sources = dict[str, str]  # the text of each file, by name
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 import collections
 from typing import Hashable, Iterator, NamedTuple, Sequence
 
-from project_calls import Calls
-from project_events import Event, Run
-from project_explain import verb_of
-from project_labels import content_of, duration, is_visible, listing, name_of
-from project_trace import Line, group_of
+from project.project_calls import Calls
+from project.project_events import Event, Run
+from project.project_explain import verb_of
+from project.project_labels import content_of, duration, is_visible, listing, name_of
+from project.project_trace import Line, group_of
 
 STORM_REPEATS_MIN, CYCLE_MAX, COMMAND_REPEATS_MIN, COMMANDS_SHOWN = 50, 12, 10, 4
 STORY_EVENTS_MAX, STORY_LINES_MAX, TIMER_STORIES, ENDINGS, HANDLER_LINES = 400, 14, 2, 2, 10

@@ -9,14 +9,14 @@ import shutil
 from pathlib import Path
 from typing import NamedTuple
 
-import source_file
-from chapter import Trouble, read
-from project_build import STAGES, assemble, files_in, stages_before, walkthrough_pages
-from project_exercises import read_exercises, stub_of
-from project_options import Options, run_command, step_of
-from project_snippets import Snippet, Sources, apply_page, apply_snippet, read_snippets
-from project_steps import SOURCES, Step, describe_stubs, has_passed, steps_of
-from project_typing import WHOLE_FILE, Change, distinctive_lines, flat, searched_text, type_change
+from common import source_file
+from common.chapter import Trouble, read
+from project.project_build import STAGES, assemble, files_in, stages_before, walkthrough_pages
+from project.project_exercises import read_exercises, stub_of
+from project.project_options import Options, run_command, step_of
+from project.project_snippets import Snippet, Sources, apply_page, apply_snippet, read_snippets
+from project.project_steps import SOURCES, Step, describe_stubs, has_passed, steps_of
+from project.project_typing import WHOLE_FILE, Change, distinctive_lines, flat, searched_text, type_change
 
 TYPED_SHARE_MIN = 1 / 3  # of a step's given code; later steps and the learner may have changed the rest
 

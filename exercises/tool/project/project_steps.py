@@ -7,8 +7,8 @@ import re
 from pathlib import Path
 from typing import Any, NamedTuple, Optional
 
-from chapter import LEARNERS, Trouble, read, write
-from project_build import REQUIRED_STAGES, STAGES, page_of, walkthrough_pages
+from common.chapter import LEARNERS, Trouble, read, write
+from project.project_build import REQUIRED_STAGES, STAGES, page_of, walkthrough_pages
 
 SOURCES = Path(LEARNERS) / "project" / "src"
 MARKS = SOURCES / ".cairn" / "marks.json"

@@ -11,8 +11,8 @@ import re
 from collections import Counter
 from typing import Callable, NamedTuple, Sequence
 
-from chapter import Trouble
-from project_snippets import Snippet, apply_code, apply_diff, blanked, comments_in, definitions, find_definition
+from common.chapter import Trouble
+from project.project_snippets import Snippet, apply_code, apply_diff, blanked, comments_in, definitions, find_definition
 
 Form = Callable[[str], str]  # reduces a text to what is compared, and keeps its line breaks
 WHOLE_FILE = ("new file", "replace the whole file")

@@ -6,11 +6,11 @@ import sys
 import textwrap
 from pathlib import Path
 
-from chapter import LEARNERS, Trouble
-from project_build import build_program, build_support, page_of
-from project_explain import Case
-from project_grade import Failure, list_scenarios, run_scenario
-from project_report import add_replay
+from common.chapter import LEARNERS, Trouble
+from project.project_build import build_program, build_support, page_of
+from project.project_explain import Case
+from project.project_grade import Failure, list_scenarios, run_scenario
+from project.project_report import add_replay
 
 PAGE, GIVEN = Path("exercises/warmup/README.md"), Path("exercises/warmup/given")
 FIRST_CHAPTER = Path("chapters/00-start/README.md")

@@ -9,9 +9,8 @@ import os
 import re
 from typing import Collection
 
-import cfile
-import old_numbers
-from chapter import Chapter, Hole, read
+from common import cfile, old_numbers
+from common.chapter import Chapter, Hole, read
 
 TODO = re.compile(r'\bTODO\s*\(\s*"([\w-]+)"')
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 import re
 from typing import Callable, NamedTuple
 
-import cfile
+from common import cfile
 
 
 class Item(NamedTuple):

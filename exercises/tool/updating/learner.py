@@ -10,17 +10,12 @@ import sys
 import time
 from pathlib import Path
 
-import cfile
-import cut
-import layout
-import merge
-import old_numbers
-import repair
-import route
-import source_file
-from chapter import Trouble, read, write
-from course_map import RELEASED_ROUTES
-from overlay import tell_editors
+from common import cfile, layout, old_numbers, source_file
+from common.chapter import Trouble, read, write
+from grading.overlay import tell_editors
+from pages import route
+from pages.course_map import RELEASED_ROUTES
+from updating import cut, merge, repair
 
 VERSIONS_MAX = 50  # of a lesson's code whose verdicts are remembered
 

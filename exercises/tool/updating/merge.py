@@ -11,10 +11,9 @@ import sys
 import tempfile
 from typing import Callable, NamedTuple
 
-import cfile
-import graft
-import source_file
-from chapter import Trouble, write
+from common import cfile, source_file
+from common.chapter import Trouble, write
+from updating import graft
 
 CONFLICT = re.compile(r"^<{7} yours\n(.*?)^\|{7} laid before\n(.*?)^={7}\n(.*?)^>{7} newer\n", re.M | re.S)
 
@@ -38,7 +37,7 @@ def resolve(conflict: re.Match[str]) -> str:
 
 def merge_lines(mine: str, laid: str, newer: str) -> tuple[str, bool]:
     """The result, and whether it has conflicts."""
-    install = ["sh", "lib/make/deps.sh", "install", "exercises/tool/merge-deps"]
+    install = ["sh", "lib/make/deps.sh", "install", "exercises/tool/updating/merge-deps"]
     if not shutil.which("git") and subprocess.run(install, stdout=sys.__stderr__, check=False).returncode != 0:
         raise Trouble("your files are from an earlier release, and merging them needs git")
     versions = {"yours": mine, "laid before": laid, "newer": newer}

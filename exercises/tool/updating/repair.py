@@ -8,9 +8,8 @@ from __future__ import annotations
 import re
 from typing import Callable, Collection, Mapping, NamedTuple
 
-import cfile
-import graft
-import merge
+from common import cfile
+from updating import graft, merge
 
 
 class Compiler(NamedTuple):

@@ -9,13 +9,10 @@ import os
 import re
 from typing import Collection, Mapping
 
-import blame
-import cfile
-import cut
-import learner
-import repair
-from chapter import WORK, Chapter, Trouble, read, write
-from overlay import first_error
+from common import cfile
+from common.chapter import WORK, Chapter, Trouble, read, write
+from grading.overlay import first_error
+from updating import blame, cut, learner, repair
 
 INDENT = " " * 11
 

@@ -1,6 +1,6 @@
 """`make site`: the lessons, exercises and diagrams as a book, built by mkdocs and served on this machine.
 
-    python3 exercises/tool/book.py [--port=8000] [--no-serve] [--live] [--repo-url=URL]
+    python3 exercises/tool/website/book.py [--port=8000] [--no-serve] [--live] [--repo-url=URL]
 
 build/site-src is assembled from the tree (book_page.py), build/site is what mkdocs makes of it, with a search
 index (book_search.py) and a page for each source file (book_sources.py). book_check.py checks its links and anchors.
@@ -17,19 +17,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-import book_check
-import book_nav
-import book_page
-import book_place
-import book_search
-import book_snippets
-import book_sources
-import layout
-import recording
-import route
-from chapter import Chapter, Trouble, with_holes
-from links import slug
-from pages import Page
+from common import layout
+from common.chapter import Chapter, Trouble, with_holes
+from pages import route
+from pages.links import slug
+from pages.pages import Page
+from website import book_check, book_nav, book_page, book_place, book_search, book_snippets, book_sources, recording
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, "build")
@@ -103,7 +96,7 @@ def title_of(path):
 
 
 def cover_scenario():
-    return re.search(r'<pre class="steps" hidden>\n(.*?)</pre>', read("exercises/tool/site/cover.html"), re.S)[1]
+    return re.search(r'<pre class="steps" hidden>\n(.*?)</pre>', read("exercises/tool/website/theme/cover.html"), re.S)[1]
 
 
 def without_introduction(readme):

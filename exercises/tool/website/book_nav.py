@@ -4,10 +4,10 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Union
 
-import route
-from challenge_files import all_challenges
-from course_map import ROUTE
-from numbering import FINAL_LESSON
+from common.numbering import FINAL_LESSON
+from pages import route
+from pages.course_map import ROUTE
+from project.challenge_files import all_challenges
 
 # As in mkdocs.yml: a page that its section's title links to, a titled page, or a titled section.
 Entry = Union[str, dict[str, "str | list[Entry]"]]

@@ -9,8 +9,7 @@ import itertools
 import os
 import re
 
-import lesson_films
-import walkthrough_films
+from films import lesson_films, walkthrough_films
 
 FENCE = re.compile(r"^( *)(`{3,}|~{3,}) *([\w+-]*)(.*)$")
 EXCERPT = re.compile(r"\s*<!-- code: ([^: ]+):.*-->\s*$")

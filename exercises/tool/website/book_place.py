@@ -5,11 +5,11 @@ import html
 import os
 import re
 
-import route
-from challenge_files import find_challenge
-from chapter import source_of
-from course_map import SUBJECTS, Subject, subject_of_chapter, subject_of_stage
-from project_steps import steps_of
+from common.chapter import source_of
+from pages import route
+from pages.course_map import SUBJECTS, Subject, subject_of_chapter, subject_of_stage
+from project.challenge_files import find_challenge
+from project.project_steps import steps_of
 
 PARTS = ("Chapters", "Project", "Challenges")  # as the menu names them
 

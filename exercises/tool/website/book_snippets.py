@@ -5,7 +5,7 @@ Pygments highlights a fence either as C or as a diff, so the few kinds of tokens
 import html
 import re
 
-from project_snippets import SNIPPET
+from project.project_snippets import SNIPPET
 
 # The groups are named after the CSS classes of Pygments.
 TOKEN = re.compile(r"""(?P<cm>/\*[\s\S]*?(?:\*/|\Z)|^\ \*.*)|(?P<cp>^\#\w+)

@@ -10,8 +10,8 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
-from book_search import address_of
-from book_snippets import highlight
+from website.book_search import address_of
+from website.book_snippets import highlight
 
 FRAME = "source/frame"
 FRAME_TEXT = "---\ntemplate: source.html\ntitle: SOURCE_PATH\n---\n"

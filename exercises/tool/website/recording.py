@@ -16,8 +16,8 @@ import re
 import subprocess
 from typing import Any
 
-from chapter import BUILD, Trouble
-from overlay import build
+from common.chapter import BUILD, Trouble
+from grading.overlay import build
 
 Frame = dict[str, Any]
 PROGRAM = "live/record"

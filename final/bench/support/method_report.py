@@ -1,5 +1,5 @@
 """Describes how the recorded figures were measured."""
-from recorded import Record
+from support.recorded import Record
 
 
 def first_machine(record: Record) -> str:

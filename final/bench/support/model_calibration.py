@@ -9,13 +9,13 @@ from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
-import model_workloads as workloads
-import peer_servers as servers
 from cairntest import processes
-from model_simulation import BLOCKS_PER_LOOKUP, BLOCKS_PER_PUT, Measurement, Prices, simulate
-from model_workloads import CONNECTIONS_PER_NODE, QUERIES, TRANSACTIONS, WORKLOADS
-from peer_report import Results
-from peer_servers import Server, cairn_column, number
+from support import model_workloads as workloads
+from support import peer_servers as servers
+from support.model_simulation import BLOCKS_PER_LOOKUP, BLOCKS_PER_PUT, Measurement, Prices, simulate
+from support.model_workloads import CONNECTIONS_PER_NODE, QUERIES, TRANSACTIONS, WORKLOADS
+from support.peer_report import Results
+from support.peer_servers import Server, cairn_column, number
 
 SIZES, SYNCS, PAGE_BYTES = (1, 3), 500, 4096
 

@@ -2,8 +2,8 @@
 import textwrap
 from typing import Any
 
-from model_workloads import QUERIES, STAR_JOIN, WORKLOADS
-from peer_report import ONE_NODE, markdown, two_digits
+from support.model_workloads import QUERIES, STAR_JOIN, WORKLOADS
+from support.peer_report import ONE_NODE, markdown, two_digits
 
 BUSIEST, NINE_NODES = "busiest node, µs", "Cairn, 9 nodes"
 COSTS = "CPU, µs", "frames", "log entries", "syncs", BUSIEST

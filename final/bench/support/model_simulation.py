@@ -5,9 +5,9 @@ import subprocess
 import sys
 from typing import Any, NamedTuple
 
-import model_workloads as workloads
 from cairntest import processes
-from model_workloads import CONNECTIONS_PER_NODE, QUERIES, TRANSACTIONS, check
+from support import model_workloads as workloads
+from support.model_workloads import CONNECTIONS_PER_NODE, QUERIES, TRANSACTIONS, check
 
 WORK = "block", "put", "lookup", "system call", "sync"  # enum work_kind in model/meter.h
 # A profile of a node gives RocksDB a quarter of a transaction's user time, which these figures reproduce.

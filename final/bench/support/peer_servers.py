@@ -17,8 +17,8 @@ from typing import Iterator
 from cairntest import etcd_tools, processes
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres, program
-from peer_report import BASELINE, ETCD, ONE_NODE, THREE_NODES
 from ranges import first_number
+from support.peer_report import BASELINE, ETCD, ONE_NODE, THREE_NODES
 
 BUILD: str = processes.BUILD
 CACHE_MIB, NODES_MAX = 1024, 15

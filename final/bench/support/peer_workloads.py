@@ -16,9 +16,9 @@ import scans
 import update
 from cairntest import pgwire
 from cairntest.processes import temporary_directory
-from peer_report import BASELINE, with_geometric_mean
-from peer_servers import BUILD, ENV, SERIALIZABLE, Server, call, number, peak_mib
 from ranges import timed
+from support.peer_report import BASELINE, with_geometric_mean
+from support.peer_servers import BUILD, ENV, SERIALIZABLE, Server, call, number, peak_mib
 
 CONNECTIONS, KEY_VALUE_CLIENTS, VALUE_BYTES, QUEUE_LENGTH = 8, 64, 256, 1000
 LOAD_ROWS_PER_MB, WATCHER_CONNECTIONS, REDIS_BATCH, UPDATE_EVERY = 5000, 24, 50000, 2

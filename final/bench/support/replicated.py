@@ -1,9 +1,9 @@
 """The workload that compares three nodes with a PostgreSQL primary and two standbys. Clients use the leader."""
 from argparse import Namespace
 
-from peer_servers import ENV, SERIALIZABLE, Server
-from peer_workloads import pgbench_check, pgbench_load, pgbench_text, rate_and_count
 from ranges import timed
+from support.peer_servers import ENV, SERIALIZABLE, Server
+from support.peer_workloads import pgbench_check, pgbench_load, pgbench_text, rate_and_count
 
 EVENTS = "CREATE TABLE events (id bigserial PRIMARY KEY, account int, note text); CREATE INDEX ON events (account)"
 INSERT_SCRIPT = r"""\set account random(1, 1000000000)

@@ -1,5 +1,5 @@
 /* list_functions.c - prints the registry of built-in functions, for
- * exercises/tool/function_list.py.
+ * exercises/tool/pages/function_list.py.
  *
  * Each line has a category, a name, the argument types and the result, separated by tabs. */
 #include "sql_aggregate_internal.h"

@@ -1,6 +1,6 @@
 /* record.c - plays the scenario on standard input, and prints what a page would show of it.
  *
- * exercises/tool/recording.py reads the output. Each of its lines begins with a tag:
+ * exercises/tool/website/recording.py reads the output. Each of its lines begins with a tag:
  *
  *   line    the next line of the scenario
  *   answer  a line of the terminal

@@ -2,7 +2,7 @@
  * number of steps and then leaves it alone.
  *
  * CAIRN_SEEDS=n tries more clusters, CAIRN_SEED=s one. CAIRN_RECORD=1 rewrites
- * diagrams/sources/placement.tsv, from which `make diagrams ONLY=placement` draws the chart. */
+ * diagrams/09-sharding/placement.tsv, from which `make diagrams ONLY=placement` draws the chart. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -197,7 +197,7 @@ static void play_act(struct model *model, const char *event, size_t moves_max, s
 }
 
 static void compare_with_chart(struct slice table) {
-    const char *path = "diagrams/sources/placement.tsv";
+    const char *path = "diagrams/09-sharding/placement.tsv";
     bool records = getenv("CAIRN_RECORD");
     FILE *file = fopen(path, records ? "w" : "r");
     if (!file) fail_msg("cannot open %s: run the test from the root of the tree", path);

@@ -32,7 +32,7 @@ SQL_TEST("1", 0, a_failed_expectation_aborts_the_transaction_and_releases_its_lo
     open_faulty(&faulty, client->fixture);
     run(client, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1), (2, 2)");
     run(&faulty, "BEGIN; UPDATE t SET v = 10 WHERE id = 1");
-    assert_answer_has("XX000: internal error at chapters/12-values/types/sql_column.c", &faulty,
+    assert_answer_has("XX000: internal error at chapters/12-values/src/types/sql_column.c", &faulty,
                       "SELECT v FROM t FOR UPDATE");
     assert_answer("ROLLBACK\n", &faulty, "COMMIT");
     assert_answer("v\n1\n2\nSELECT 2\n", client, "SELECT v FROM t ORDER BY id FOR UPDATE NOWAIT");

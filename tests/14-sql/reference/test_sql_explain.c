@@ -98,7 +98,7 @@ SQL_TEST("7", 0, only_analyze_writes_and_it_obeys_the_rules_of_writes) {
     assert_fails("25006", client, "BEGIN READ ONLY; EXPLAIN ANALYZE DELETE FROM t");
 }
 
-/* As the analyzer does it (tests/sim/schema/test_sim_analyzer.c). */
+/* As the analyzer does it (tests/database/sim/schema/test_sim_analyzer.c). */
 static void publish_rows(struct sql_server *server, struct sql_table table, double rows) {
     struct sql_error error;
     struct request request = request_init(REQUEST_NO_DEADLINE);

@@ -1,4 +1,4 @@
-/* test_sql_history.c - AS OF SYSTEM TIME on one node. Garbage collection is tested in tests/sim. */
+/* test_sql_history.c - AS OF SYSTEM TIME on one node. Garbage collection is tested in tests/database/sim. */
 #include "harness.h"
 #include "session_fixture.h"
 

@@ -1,5 +1,5 @@
 /* test_sql_migration.c - VALIDATE CONSTRAINT and REINDEX beside other sessions. The scripts in
- * tests/sql compare their results with PostgreSQL. */
+ * tests/database/sql compare their results with PostgreSQL. */
 #include "harness.h"
 #include "query_checks.h"
 #include "row_codec.h"

@@ -1,5 +1,5 @@
 /* test_sql_scans.c - everyday queries read few rows of a table, with statistics and without. That
- * their answers are right is the matter of tests/sql/scripts/queries/scans.sql. */
+ * their answers are right is the matter of tests/database/sql/scripts/queries/scans.sql. */
 #include <stdio.h>
 #include <string.h>
 

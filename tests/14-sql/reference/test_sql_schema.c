@@ -1,5 +1,5 @@
 /* test_sql_schema.c - what tables demand of their rows, and sequences, with several sessions at
- * work. What one session sees is compared with PostgreSQL's answers in tests/sql. */
+ * work. What one session sees is compared with PostgreSQL's answers in tests/database/sql. */
 #include <stdio.h>
 
 #include "harness.h"

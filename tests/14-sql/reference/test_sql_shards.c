@@ -1,5 +1,5 @@
 /* test_sql_shards.c - a table with hash shards answers as its twin without them does, and storage
- * parameters are checked and shown. Where the shards end up is a matter for tests/sim. */
+ * parameters are checked and shown. Where the shards end up is a matter for tests/database/sim. */
 #include <stdio.h>
 
 #include "harness.h"

@@ -1,6 +1,6 @@
 /* test_sql_spill.c - sorts and hash tables beyond the statement's memory.
- * tests/sql/scripts/queries/spill.sql has more kinds of queries, and
- * tests/sim/transactions/test_sim_spill.c has the faults. */
+ * tests/database/sql/scripts/queries/spill.sql has more kinds of queries, and
+ * tests/database/sim/transactions/test_sim_spill.c has the faults. */
 #include <stdio.h>
 
 #include "harness.h"

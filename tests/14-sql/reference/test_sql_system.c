@@ -1,5 +1,5 @@
 /* test_sql_system.c - pg_catalog while it changes, and when it is asked badly. What it says is
- * compared with PostgreSQL in tests/sql/scripts/sessions/catalog.sql. */
+ * compared with PostgreSQL in tests/database/sql/scripts/sessions/catalog.sql. */
 #include <stdio.h>
 
 #include "co.h"

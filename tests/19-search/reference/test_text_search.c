@@ -1,5 +1,5 @@
 /* test_text_search.c - seeded properties of the tokenizer, and of the parsers of vectors and
- * queries. tests/sql/scripts/values/text_search.sql has PostgreSQL's answers. */
+ * queries. tests/database/sql/scripts/values/text_search.sql has PostgreSQL's answers. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,15 +1,15 @@
 """The films in the lessons of the chapters. They are runs of the real code; only titles and remarks are written here.
 
-tests/films/run checks that exercises/NN-name/films/ is current. With CAIRN_FILMS=all it records them there."""
+tests/course/films/run checks that exercises/NN-name/films/ is current. With CAIRN_FILMS=all it records them there."""
 import json
 import os
 import re
 import subprocess
 
-import film
-import mutants
-from chapter import BUILD, WORK, Chapter, read
-from overlay import Overlay, build
+from common.chapter import BUILD, WORK, Chapter, read
+from films import film
+from grading.overlay import Overlay, build
+from mutation import mutants
 
 # Its title; what has happened before it, as text and in the words of raft_search.h; and the words of the film itself.
 RAFT = {

@@ -533,7 +533,7 @@ static unsigned play_page(const char *path, const char *opening, const char *clo
 
 TEST("1", 0, cover_shows_what_it_says) {
     assert_int_equal(
-        1, play_page("exercises/tool/site/cover.html", "      <pre class=\"steps\"", "</pre>"));
+        1, play_page("exercises/tool/website/theme/cover.html", "      <pre class=\"steps\"", "</pre>"));
 }
 
 TEST("1", 0, every_lesson_shows_what_it_says) {

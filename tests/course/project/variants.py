@@ -5,7 +5,7 @@ An edit is (file, old text, new text). The old text must occur once; white space
 """
 import re
 
-from project_mistakes import symptom_of
+from project.project_mistakes import symptom_of
 PLACEMENT = "checksum64(slice_of_string(key), 0) % router_shard_count(router)"
 
 ASYNC_SYNC = (

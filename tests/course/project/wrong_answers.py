@@ -4,7 +4,7 @@ They edit the program as of that step; variants.py describes an edit.
 """
 from typing import NamedTuple
 
-from project_mistakes import Edit
+from project.project_mistakes import Edit
 
 
 class WrongAnswer(NamedTuple):

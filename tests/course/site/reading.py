@@ -159,7 +159,7 @@ def code_keeps_its_lines_on_the_screen_and_in_a_copy(site):
             getSelection().selectAllChildren(code);
             const rows = code.clientHeight / parseFloat(getComputedStyle(code).lineHeight);
             return [getSelection().toString(), Math.round(rows) - 1]""")  # its padding is as high as a line
-        with open("lib/env.h", encoding="utf-8") as file:
+        with open("lib/env/env.h", encoding="utf-8") as file:
             source = file.read().splitlines()
         assert (copied.splitlines(), lines) == (source, len(source)), (lines, copied[:500])
         return browser.complaints()

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """`make tour`: plays the story of growth.py on `make run CH=NN`, and fails if a reply is wrong.
 
     tour.py [NAME...]    all chapters, or those whose names begin with one of these: 04 11

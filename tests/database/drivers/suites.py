@@ -1,10 +1,10 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Runs the test suite of psycopg 3 or Django on PostgreSQL and on Cairn. A test that passes only on PostgreSQL is a
 failure, unless the file `refusals` lists its error under a passage of the manual.
 
-    tests/drivers/suites.py psycopg                        the whole suite
-    tests/drivers/suites.py psycopg tests/test_copy.py     one file
-    tests/drivers/suites.py django lookup schema           these test apps, instead of those in `django_apps`
+    tests/database/drivers/suites.py psycopg                        the whole suite
+    tests/database/drivers/suites.py psycopg tests/test_copy.py     one file
+    tests/database/drivers/suites.py django lookup schema           these test apps, instead of those in `django_apps`
 
 The suites come from the system's source packages. They are kept in build/drivers, with the logs of the last run.
 PSYCOPG_DIR and DJANGO_DIR name other copies of the sources; `refusals` is for psycopg 3.1.7 and Django 3.2."""
@@ -83,7 +83,7 @@ class Refusals:
         self.rules: list[list[str]] = []
         for line in lines_of("refusals"):
             if line.startswith("> "):
-                assert line[2:] in manual, f"tests/drivers/refusals: the manual does not say: {line[2:]}"
+                assert line[2:] in manual, f"tests/database/drivers/refusals: the manual does not say: {line[2:]}"
             else:
                 self.rules.append(line.split(None, 1))
 

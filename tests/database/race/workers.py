@@ -12,7 +12,7 @@ from cairntest.processes import ROOT
 # They need RocksDB.
 REAL_ONLY = {"engine_rocksdb.c:run_flush", "replica_ingest.c:ingest_run", "engine_warming.c:read_blocks"}
 
-NOT_IN_CAIRND = re.compile(r"/demo/|/node\.c$|^final/(bench|live)/|^lib/env_fault")
+NOT_IN_CAIRND = re.compile(r"/demo/|/node\.c$|^final/(bench|live)/|^lib/env/env_fault")
 # These files submit only work that others have filled in.
 FORWARDERS = {"etcd_read_budget.c"}
 INITIALIZER = re.compile(r"\.run = (\w+),\s+\.done =")

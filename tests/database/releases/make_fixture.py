@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """make_fixture.py COMMIT: lets that release write the archives and expected.txt of fixtures/COMMIT.
 
 It runs make.sql, writes until the engine has flushed, and then runs tail.sql, whose effects are only in the WAL of a

@@ -20,7 +20,7 @@ mkdir -p "$2/build" && cp "$0" "$2/build/cairnd"
 @test
 def concurrent_callers_share_one_build():
     root = Path(temporary_directory()).resolve()
-    script, make = root / "tests/releases/build-release", root / "make"
+    script, make = root / "tests/database/releases/build-release", root / "make"
     script.parent.mkdir(parents=True)
     shutil.copy(HERE / script.name, script)
     make.write_text(SLOW_MAKE)

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 r"""Random overloads and calls, with renames, changes of type and a dump, played on Cairn and on PostgreSQL.
 
 A step (see random_calls.py) is SQL or one of these:

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Compares every column of every catalog table and view that Cairn has with PostgreSQL's, on the schema in
 catalogs.sql. OIDs are compared by the names of what they refer to. Each difference must be listed in
 `catalog-differences`, and each entry there must still apply."""

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Random statements that order text, arrays and jsonb, in a database with a linguistic locale: the same rows, in the
 same order, as on PostgreSQL. The table has several ranges. Each statement runs a second time with pushdown, or some
 other switches of the planner, off."""

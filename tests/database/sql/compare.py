@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Compares this build with a release, by answers and by work.
 
 Runs generated and saved statements on both, as the administrator and as an ordinary role. Fails on a changed answer,

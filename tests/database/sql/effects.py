@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Puts a function with an effect in each place where an expression may stand, directly or behind wrappers.
 
 A seed chooses the place, the effect, the wrappers, the role, and whether Cairn must retry the statement. The answer,

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Random queries, asked of Cairn and of PostgreSQL. The first that they answer differently is cut down.
 
 The queries come from random_sql.py; some follow a write, in a transaction that is then rolled back. Rows are compared

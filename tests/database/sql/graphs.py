@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 r"""Random graphs of dependent objects, with renames, moves and drops, played on Cairn and on PostgreSQL.
 
 A step (see random_graphs.py) is SQL or one of these:

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 r"""Random histories of schema changes, writes, savepoints and sequences, played on Cairn and on PostgreSQL.
 
 A step (see random_history.py) is SQL, the name of a catalog query, or one of these:

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Plays random schedules of three or four sessions on three Cairn nodes and on PostgreSQL, and compares who waits and
 what each step answers. The schedules have locks of every kind, timeouts, schema changes, transfers and splits.
 

@@ -1,10 +1,10 @@
-#!/usr/bin/env tests/python
-"""A fuzzer that executes what it makes. A seed plays one of the scripts in tests/sql on a new cluster, and before each
+#!/usr/bin/env tests/support/python
+"""A fuzzer that executes what it makes. A seed plays one of the scripts in tests/database/sql on a new cluster, and before each
 statement some mutants of it, over the simple and the extended protocol. side_by_side.py has the verdict.
 
-    tests/sql/mutations.py                                   the sample of make test
-    BUILD=build/asan tests/sql/mutations.py --minutes=20     random seeds
-    tests/sql/mutations.py --postgres --seeds=10 windows     mutants of windows.sql, compared with PostgreSQL
+    tests/database/sql/mutations.py                                   the sample of make test
+    BUILD=build/asan tests/database/sql/mutations.py --minutes=20     random seeds
+    tests/database/sql/mutations.py --postgres --seeds=10 windows     mutants of windows.sql, compared with PostgreSQL
 
 With an even seed, mutants are rolled back. With an odd one, they commit, and nothing is compared. Two answers are
 compared if neither is an error and the order of execution cannot show in them."""
@@ -60,7 +60,7 @@ def steps_of(script: str, seed: int, mutants: int) -> list[Step]:
 
 def scripts_named(pattern: str) -> list[str]:
     paths = glob.glob(os.path.join(ROOT, "tests", "sql", "scripts", "*", pattern + ".sql"))
-    return paths or sys.exit(f"there is no script {pattern}.sql in tests/sql/scripts")
+    return paths or sys.exit(f"there is no script {pattern}.sql in tests/database/sql/scripts")
 
 
 class Campaign:

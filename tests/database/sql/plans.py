@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Random statements on analyzed tables, which get the plans that small tables never do: the same rows, in the same
 order, as on PostgreSQL. The data has ties, NULLs, few distinct values, and columns that mislead the estimates.
 Every third seed has skewed tables and more kinds of query. Some statements run with some of the planner's

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """The text of double precision and real values, beside PostgreSQL. Prints the differences.
 
     random_floats.py [--count=1000000] [--seed=N]

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Text search and pg_trgm on random texts, vectors and queries, beside PostgreSQL. Prints the differences.
 
     random_text.py [--rounds=2000] [--seed=N] [FILE...]

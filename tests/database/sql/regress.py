@@ -1,8 +1,8 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Runs PostgreSQL 15's regression scripts on Cairn beside PostgreSQL. side_by_side.py has the verdict.
 
-    BUILD=build/asan tests/sql/regress.py            all scripts, in the order of their schedule
-    tests/sql/regress.py --refusals plpgsql triggers only these, after test_setup
+    BUILD=build/asan tests/database/sql/regress.py            all scripts, in the order of their schedule
+    tests/database/sql/regress.py --refusals plpgsql triggers only these, after test_setup
 
 The scripts come from the system's source package, and are kept in build/postgresql-regress. REGRESS_DIR names another
 copy of src/test/regress instead."""
@@ -108,7 +108,7 @@ def main() -> None:
     left_out = check.say_left_out(len(scripts) - passed - failed)
     if not options.scripts and not left_out:
         for pattern in run.differences.unused():
-            print(f"FAIL tests/sql/differences: this rule matches nothing; remove it: {pattern}")
+            print(f"FAIL tests/database/sql/differences: this rule matches nothing; remove it: {pattern}")
             failed += 1
     sys.exit(check.report(passed, failed, left_out) or not total["agree"])
 

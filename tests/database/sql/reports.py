@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Random reports and unindexed writes on a table that is cut into many ranges on three nodes, and joined with small
 ones: the same rows as on PostgreSQL. Most of their work is pushed down. Each statement runs a second time with
 pushdown, or some other switches of the planner, off."""

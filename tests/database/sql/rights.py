@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Guards a secret, which is in a private table and behind two private functions.
 
 A guest runs random DDL, also from its own functions, triggers, defaults and checks, while a superuser does maintenance

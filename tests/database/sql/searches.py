@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Random searches between random writes: the same rows with inverted indexes, without them, and on PostgreSQL.
 
 Every step runs on the table `indexed` and on its twin `plain`, which has no such index. PostgreSQL has only the twin,

@@ -54,7 +54,7 @@ class Differences:
         self.used: set[int] = set()
         for line in read(os.path.join(ROOT, "tests", "sql", "differences")).splitlines():
             if line.startswith("> "):
-                assert line[2:] in manual, f"tests/sql/differences: the manual does not say: {line[2:]}"
+                assert line[2:] in manual, f"tests/database/sql/differences: the manual does not say: {line[2:]}"
             elif line and not line.startswith("#"):
                 scripts, kinds, pattern = line.split(None, 2)
                 self.rules.append((scripts.split(","), kinds.split(","), re.compile(pattern, re.I)))

@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """compare.py notices each kind of difference. Both sides are this build, with different tables."""
 import contextlib
 import io
@@ -148,7 +148,7 @@ def every_seed_has_100_statements():
 def bad_arguments_are_explained():
     for argument, message in [("--seeds=0", "at least 1"), ("--release=lib", "no lib/cairnd"),
                               ("--release=last", "neither a directory nor a commit"), ("/dev/null", "has no query")]:
-        status, text = run_program(["tests/sql/compare.py", argument])
+        status, text = run_program(["tests/database/sql/compare.py", argument])
         equal(2, status)
         within(text, message)
 

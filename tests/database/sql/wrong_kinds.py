@@ -1,4 +1,4 @@
-#!/usr/bin/env tests/python
+#!/usr/bin/env tests/support/python
 """Runs every statement that names an object on every kind of object, and compares the SQLSTATEs with PostgreSQL's.
 
 wrong_kinds.txt has a line for each statement: PostgreSQL 15's SQLSTATE for each kind, and the statement, in which @

@@ -1,6 +1,6 @@
 """What the Python tests and the benchmarks share. A test script looks like this:
 
-    #!/usr/bin/env tests/python
+    #!/usr/bin/env tests/support/python
     from cairntest.check import equal, main, test
     from cairntest.processes import Cluster
 

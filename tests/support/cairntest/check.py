@@ -15,7 +15,7 @@ from cairntest import pgwire
 
 # Where run_suites.py expects the counts. Programs that a test starts must not write there.
 _result_path = os.environ.pop("CAIRN_RESULT", None)
-# When the script's share of `make soak MINUTES=` ends (tests/harness/soak.py).
+# When the script's share of `make soak MINUTES=` ends (tests/support/harness/soak.py).
 _deadline = float(os.environ.pop("CAIRN_DEADLINE", 0))
 _tests = []
 _verdicts = []  # "ok", "FAIL" or "skip", for each test so far

@@ -1,4 +1,4 @@
-"""Compiling for systems other than this one, for tests/build/portability and tests/build/cross."""
+"""Compiling for systems other than this one, for tests/support/build/portability and tests/support/build/cross."""
 import functools
 import json
 import os
@@ -82,4 +82,4 @@ def commands():
 
 def is_linux_only(path):
     """The browser's files, the optional QUIC transport, and the libraries that tests preload."""
-    return path.startswith(("final/live/browser/", "tests/cluster/")) or "/quic/" in path and "absent" not in path
+    return path.startswith(("final/live/browser/", "tests/database/cluster/")) or "/quic/" in path and "absent" not in path

@@ -1,6 +1,6 @@
 """Moves the leaderships of a running cluster around at random, some ten times a second.
 
-With CLUSTER_STIR=1 tests/cluster and tests/sql run beside it. With a small CAIRN_RANGE_SIZE as well, borders and
+With CLUSTER_STIR=1 tests/database/cluster and tests/database/sql run beside it. With a small CAIRN_RANGE_SIZE as well, borders and
 leaders never come to rest.
 """
 import os

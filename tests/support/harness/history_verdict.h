@@ -2,7 +2,7 @@
  * strictly serializable fails the test, with the story of why.
  *
  * Where $CAIRN_FILM names a folder, the story is left there as NAME.json, of which
- * exercises/tool/film.py makes a page. */
+ * exercises/tool/films/film.py makes a page. */
 #ifndef CAIRN_HISTORY_VERDICT_H
 #define CAIRN_HISTORY_VERDICT_H
 

@@ -283,7 +283,7 @@ def select(options, env, tally):
             if job.is_suite and job.tier in ("test", "breadth"):
                 folder, pattern = os.path.split(os.path.relpath(job.program, options.build))
                 sources = glob.glob(f"{folder}/{pattern}.c")
-                sources += glob.glob(f"{folder}/*/{pattern}.c") if folder == "tests/sim" else []  # by subject
+                sources += glob.glob(f"{folder}/*/{pattern}.c") if folder == "tests/database/sim" else []  # by subject
                 for suite in (f"{options.build}/{folder}/{os.path.basename(source)[:-2]}" for source in sources):
                     suites[suite] = job._replace(command=suite, seconds=job.seconds / len(sources))
             elif job.tier in tiers and job not in runs:
@@ -300,7 +300,7 @@ def with_only_test(jobs, name):
 
     found = [job._replace(command=f"{job.program} {name}", seconds=1) for job in jobs if job.is_suite and has_test(job)]
     if not found:
-        sys.exit(f"no test is named {name!r} in these suites. A script takes the name as an argument: tests/cluster/run NAME")
+        sys.exit(f"no test is named {name!r} in these suites. A script takes the name as an argument: tests/database/cluster/run NAME")
     return found
 
 

@@ -22,10 +22,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "harness"))
 
 import jobs
-import layout
+from common import layout
 import linters  # noqa: E402
-import route_check
-import sample
+from pages import route_check
+from common import sample
 
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
@@ -53,7 +53,7 @@ CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
              *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path)),
-             *sorted(glob.glob("tests/*/lab")), *sorted(path.rstrip("/") for path in glob.glob("tests/sim/*/"))]
+             *sorted(glob.glob("tests/*/lab")), *sorted(path.rstrip("/") for path in glob.glob("tests/database/sim/*/"))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
 PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",
@@ -118,9 +118,9 @@ def visible_layers(path):
     if directory in chapters:
         return ["lib", *chapters[:chapters.index(directory) + 1]]
     beside = ["final"] if directory.startswith("final") else \
-        ["tests/harness", "final", directory, directory.removesuffix("/reference")]
-    if directory in ("tests/final", "tests/race", "tests/sim"):  # as in tests/suites.mk
-        beside.append("tests/sim/helpers")
+        ["tests/support/harness", "final", directory, directory.removesuffix("/reference")]
+    if directory in ("tests/final", "tests/database/race", "tests/database/sim"):  # as in tests/support/suites.mk
+        beside.append("tests/database/sim/helpers")
     return ["lib", *chapters, *beside]
 
 
@@ -188,7 +188,7 @@ def check_folders():
             if not folder.startswith(chapter + "/") and folder not in rank:
                 continue
             if folder not in rank:
-                error(path, 1, f"{folder} has no place in FOLDER_ORDER of tests/lint/lint.py")
+                error(path, 1, f"{folder} has no place in FOLDER_ORDER of tests/support/lint/lint.py")
                 continue
             for number, line in enumerate(read(path).splitlines(), 1):
                 match = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
@@ -239,7 +239,7 @@ def check_jobs():
             _, folder, name = path.split("/", 2)
             declared = list(jobs.declared(f"tests/{folder}/jobs")) if os.path.exists(f"tests/{folder}/jobs") else []
             if not any(word in (path, name) for job in declared for word in job.command.split()):
-                error(path, 1, f"no line of tests/{folder}/jobs names this script (see tests/harness/jobs.py)")
+                error(path, 1, f"no line of tests/{folder}/jobs names this script (see tests/support/harness/jobs.py)")
 
 
 def check_names():
@@ -280,32 +280,32 @@ OURS_ONLY = {
        ("malloc", "calloc", "realloc", "strdup", "strndup", "asprintf")},
 }
 # What may call them: the real machine, and for memory the one place.
-EXEMPT = {"malloc": ("lib/mem.c",), "calloc": ("lib/mem.c",), "realloc": ("lib/mem.c",)}
+EXEMPT = {"malloc": ("lib/base/mem.c",), "calloc": ("lib/base/mem.c",), "realloc": ("lib/base/mem.c",)}
 # libcairn runs in other people's processes, without an env.
 EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", "socket"), ("final/client/client_socket.c",)))
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
 EXEMPT.update(time=("final/client/client_socket.c", "final/cli/commands/cli_cert.c",
                     "final/cli/local/cli_local_certs.c"),
-              fsync=("chapters/17-operations/security/certificate.c",))
+              fsync=("chapters/17-operations/src/security/certificate.c",))
 # The grader limits the CPU time of a replay and of a storm, which is no part of the simulation.
-EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/storm.c")
+EXEMPT["clock"] = ("exercises/project/grader/recorder.c", "exercises/project/grader/checks/storm.c")
 # The grader stands in for the allocators that a learner's node calls.
 for allocator in ("malloc", "calloc", "realloc", "strdup", "strndup"):
     EXEMPT[allocator] = (*EXEMPT.get(allocator, ()), "exercises/project/grader/heap.c")
 # The line editor polls its terminal, which env does not manage, and does so on a thread while a command runs.
-EXEMPT["poll"] += ("chapters/00-start/editor/terminal.c", "chapters/00-start/editor/terminal_watcher.c")
+EXEMPT["poll"] += ("chapters/00-start/src/editor/terminal.c", "chapters/00-start/src/editor/terminal_watcher.c")
 # An import polls the pipes of the programs that it runs.
 EXEMPT["poll"] += ("final/cli/migrate/import_tools.c",)
-EXEMPT["pthread_create"] = ("chapters/00-start/editor/terminal_watcher.c",)
+EXEMPT["pthread_create"] = ("chapters/00-start/src/editor/terminal_watcher.c",)
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/commands/cli_feed.c",)
 
 
 # A lesson teaches protobuf-c's own functions in plain_counter.c, whose messages have no repeated fields.
-UNPACK_WITHOUT_BUDGET = ("lib/message.c", "final/live/browser/protobuf_c.c", "chapters/03-rpc/demo/plain_counter.c")
+UNPACK_WITHOUT_BUDGET = ("lib/base/message.c", "final/live/browser/protobuf_c.c", "chapters/03-rpc/demo/plain_counter.c")
 SEARCH_IN_MESSAGE = re.compile(
     r"\b(str(n?(case)?cmp|(case)?str|r?chr)|mem(mem|cmp)|sscanf)\s*\([^;]*(->|\.)(message|detail|hint)\b")
-READ_MESSAGES_OF_RELEASES = ("chapters/03-rpc/src/redirect.c", "chapters/11-transactions/leader/leader_budget.c")
+READ_MESSAGES_OF_RELEASES = ("chapters/03-rpc/src/redirect.c", "chapters/11-transactions/src/leader/leader_budget.c")
 
 
 def check_banned():
@@ -313,7 +313,7 @@ def check_banned():
     libuv = re.compile(r"\buv_\w+")
     unpack = re.compile(r"\b(protobuf_c_message_unpack|\w+__unpack)\s*\(")
     for path in LOOKED_AT:
-        ours = not path.startswith("tests/") and not path.startswith("lib/env_uv")
+        ours = not path.startswith("tests/") and not path.startswith("lib/env/env_uv")
         for number, line in enumerate(code_only(read(path)).splitlines(), 1):
             for match in call.finditer(line):
                 name = match.group(1)
@@ -328,7 +328,7 @@ def check_banned():
             if "rpc_server_register(" in line and re.match(r"chapters/(09|1)|final/", path):
                 error(path, number, "rpc_server_register: from 09-sharding on, a service is a table (rpc_service.h)")
             if ours and SEARCH_IN_MESSAGE.search(line) and path not in READ_MESSAGES_OF_RELEASES:
-                error(path, number, "a message is for people: give the error a cause (lib/status.h)")
+                error(path, number, "a message is for people: give the error a cause (lib/base/status.h)")
 
 
 def check_words():
@@ -337,7 +337,7 @@ def check_words():
     for path in LOOKED_AT:
         for number, line in enumerate(comments_only(read(path)).splitlines(), 1):
             match = words.search(line)
-            if match and not path.startswith("tests/harness/"):  # where an exercise's TODO() is defined
+            if match and not path.startswith("tests/support/harness/"):  # where an exercise's TODO() is defined
                 error(path, number, f'a comment says "{match.group()}"')
     for path in LOOKED_AT:
         if path.endswith(".c") and not read(path).startswith("/*"):
@@ -361,7 +361,7 @@ def texts():
     """All that somebody reads; the trees that tests make up, and learners' files, are their own."""
     for folder, folders, files in os.walk("."):
         folders[:] = [name for name in folders if not name.startswith(".") and not re.fullmatch(
-            r"\./(build|data|tests/build|exercises/[^/]+/(src|hunt|saved))", f"{folder}/{name}")]
+            r"\./(build|data|tests/support/build|exercises/[^/]+/(src|hunt|saved))", f"{folder}/{name}")]
         yield from (path for path in (os.path.relpath(f"{folder}/{name}") for name in files)
                     if f"/{path}".endswith(OTHERS_READ) and (not ONLY or path in ONLY))
 
@@ -393,7 +393,7 @@ def check_chapters():
     by its folder, as in 05-persistence. Of a book it is "ch. 14", or the chapter's title."""
     for path in sorted(texts()):
         text = read(path)
-        is_generated = text.startswith("// Drawn by")  # tests/diagrams/run keeps it up to date
+        is_generated = text.startswith("// Drawn by")  # tests/course/diagrams/run keeps it up to date
         for match, complaint in [] if is_generated else misnamed_chapters(path, text):
             error(path, text.count("\n", 0, match.start()) + 1, complaint)
 

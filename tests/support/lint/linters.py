@@ -1,4 +1,4 @@
-"""Runs clang-format, clang-tidy, flake8 and mypy on the files that tests/lint/exempt does not list.
+"""Runs clang-format, clang-tidy, flake8 and mypy on the files that tests/support/lint/exempt does not list.
 
 The list names the files that predate these linters. It is a plain file, so it also works in a shallow clone or an
 unpacked archive.
@@ -10,7 +10,7 @@ import subprocess
 
 CLANG_TIDY = shutil.which("clang-tidy-22") or "clang-tidy"
 CLANG_FORMAT = shutil.which("clang-format-22") or "clang-format"
-EXEMPT = "tests/lint/exempt"
+EXEMPT = "tests/support/lint/exempt"
 ROOTS = ("chapters", "diagrams", "exercises", "final", "lib", "tests")
 LEARNER_FOLDER = re.compile(r"exercises/[^/]+/(src|hunt|saved)(/|$)")
 

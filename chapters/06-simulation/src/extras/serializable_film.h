@@ -13,7 +13,7 @@
 #include "serializable.h"
 
 /* Appends the story to `text`, a line a sentence, and to `film` in the form that
- * exercises/tool/cycle.py describes and draws. `seed` is only written down. Returns how many
+ * exercises/tool/films/cycle.py describes and draws. `seed` is only written down. Returns how many
  * sentences it took, the headline not counted. */
 size_t history_tell(const struct history *history, uint64_t seed, struct buf *text,
                     struct buf *film);

@@ -1,7 +1,7 @@
 # The optional QUIC transport (final/docs/quic.md). Only QUIC_SOURCES are compiled with the headers of
 # a newer OpenSSL, and only cairnd is linked with it. All other objects are those of the default build.
 
-QUIC_DIR := chapters/17-operations/quic
+QUIC_DIR := chapters/17-operations/src/quic
 QUIC_OBJ := $(call object,$(QUIC_SOURCES))
 
 # Search again if the installation is gone, for example because the user's cache was cleared.
@@ -35,6 +35,6 @@ $(B)/quic/cairn: $(B)/cairn
 
 ## bench | make bench-quic | TCP and QUIC under packet loss, during snapshots; four minutes (ARGS=--publish)
 .PHONY: bench-quic
-TOOLS.bench-quic := tests/quic/soak-deps
+TOOLS.bench-quic := tests/database/quic/soak-deps
 bench-quic: quic-programs
-	@BUILD=$(B)/quic tests/python -u final/bench/quic.py $(ARGS)
+	@BUILD=$(B)/quic tests/support/python -u final/bench/quic.py $(ARGS)

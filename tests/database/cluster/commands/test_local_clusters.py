@@ -11,7 +11,7 @@ from cairntest.check import equal, needs, test, within
 from cairntest.local_cluster import LocalCluster
 from cairntest.processes import BUILD, CAIRN, CAIRND, ROOT, Cluster, run_program, spawn, temporary_directory, until
 from helpers.clients import converse
-from terminal import SHELL, Terminal
+from pages.terminal import SHELL, Terminal
 
 
 def cairn_with_script(script):

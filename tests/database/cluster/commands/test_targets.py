@@ -13,7 +13,7 @@ from cairntest.local_cluster import LocalCluster
 from cairntest.ports import free_ports
 from cairntest.processes import CAIRN, CAIRND, ROOT, process_field, run_program, spawn, temporary_directory, until
 from helpers.clients import converse
-from terminal import Terminal
+from pages.terminal import Terminal
 
 # Valid values for the arguments in `cairn help`; any other is given as 1.
 ARGUMENTS = {"KEY": "kept", "KEY...": "/101/1/5", "NAME": "election_timeout", "VALUE": "2s", "TABLE...": "kept",

@@ -1,4 +1,4 @@
-"""A busy sequence on real nodes. tests/sim/transactions/test_sim_sequences.c has the seeded histories."""
+"""A busy sequence on real nodes. tests/database/sim/transactions/test_sim_sequences.c has the seeded histories."""
 import os
 import signal
 

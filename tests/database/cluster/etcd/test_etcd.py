@@ -297,7 +297,7 @@ def cairn_kv_stores_random_lines_exactly():
 @test
 def python_etcd3_keeps_its_watch_and_lease_while_the_leader_is_killed():
     python = python_with("etcd3")
-    run_client_with_failover(shared(), [python, f"{ROOT}/tests/cluster/client_etcd3.py"])
+    run_client_with_failover(shared(), [python, f"{ROOT}/tests/database/cluster/client_etcd3.py"])
 
 
 @test

@@ -17,7 +17,7 @@ EVENTS = "/api/v1/namespaces/default/events"
 def npm_etcd3_keeps_its_watch_lock_and_election_while_the_leader_is_killed():
     modules = npm_install("npm-etcd3", "etcd3@1.1.2")
     with Cluster() as cluster:
-        command = ["node", f"{ROOT}/tests/cluster/client_etcd3.js"]
+        command = ["node", f"{ROOT}/tests/database/cluster/client_etcd3.js"]
         run_client_with_failover(cluster, command, NODE_PATH=modules)
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from cairntest.check import equal
 from cairntest.processes import ROOT, run_program, until
-from terminal import MORE, SHELL
+from pages.terminal import MORE, SHELL
 
 CLUSTER_TESTS = os.path.join(ROOT, "tests", "cluster")
 NODE_POSTGRES = "pg@8.23.1"

@@ -1,4 +1,4 @@
-"""Wall clocks that step under real nodes. tests/sim/nodes/test_sim_time.c has the other cases."""
+"""Wall clocks that step under real nodes. tests/database/sim/nodes/test_sim_time.c has the other cases."""
 import os
 import platform
 import re

@@ -153,7 +153,7 @@ def tpcc_is_reported_as_not_run_without_its_checkout():
 @slow
 def the_model_keeps_nodes_busy_for_the_price_of_their_work():
     sys.path.append(f"{ROOT}/final/bench")
-    from model_simulation import Prices, simulate
+    from support.model_simulation import Prices, simulate
 
     program = os.path.relpath(f"{BUILD}/bench/model_bench", ROOT)
     code, text = run_program([os.environ.get("MAKE", "make"), "-C", ROOT, program], 1800)
@@ -170,10 +170,10 @@ def the_model_keeps_nodes_busy_for_the_price_of_their_work():
 def the_published_figures_are_those_recorded():
     sys.path.append(f"{ROOT}/final/bench")
     import publish
-    import recorded
+    from support import recorded
 
     for path, text in publish.files(recorded.load(), Path(ROOT)).items():
-        assert Path(ROOT, path).read_text() == text, f"{path} is stale; run tests/python final/bench/publish.py"
+        assert Path(ROOT, path).read_text() == text, f"{path} is stale; run tests/support/python final/bench/publish.py"
     machines = {recorded.load()[part]["machine"] for part in publish.TABLES}
     equal(1, len(machines), f"machines on one page: {machines}")
     builds = {recorded.load()[part]["build"] for part in publish.TABLES}

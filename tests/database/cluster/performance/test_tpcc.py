@@ -56,7 +56,7 @@ def kill_in_turn(cluster, generator):
 @soak("CLUSTER_TPCC_ROUNDS")
 def tpcc_stays_consistent_while_nodes_are_killed():
     sys.path.append(f"{ROOT}/final/bench")
-    import peer_servers
+    from support import peer_servers
     import tpcc
 
     def run(node):

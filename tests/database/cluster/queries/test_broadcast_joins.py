@@ -1,4 +1,4 @@
-"""Joins at the ranges, beside writers, splits and failures. tests/sql/reports.py checks random ones."""
+"""Joins at the ranges, beside writers, splits and failures. tests/database/sql/reports.py checks random ones."""
 import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor

@@ -1,5 +1,5 @@
 """Linguistic collations, where PostgreSQL has nothing to compare with: nodes that lack a locale, feature levels,
-what an index refuses and serves, and backups. tests/sql compares the answers."""
+what an index refuses and serves, and backups. tests/database/sql compares the answers."""
 import os
 
 from cairntest import locales, pgwire

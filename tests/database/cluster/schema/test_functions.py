@@ -1,4 +1,4 @@
-"""Stored functions where Cairn deliberately differs from PostgreSQL; tests/sql has what both do alike."""
+"""Stored functions where Cairn deliberately differs from PostgreSQL; tests/database/sql has what both do alike."""
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, fails, test

@@ -1,4 +1,4 @@
-"""Functions that share a name, beyond overloads.sql and resolution.sql in tests/sql/scripts/functions."""
+"""Functions that share a name, beyond overloads.sql and resolution.sql in tests/database/sql/scripts/functions."""
 import itertools
 import time
 

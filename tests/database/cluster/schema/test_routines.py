@@ -1,4 +1,4 @@
-"""Procedures and functions that return rows, beyond the scripts in tests/sql/scripts/functions."""
+"""Procedures and functions that return rows, beyond the scripts in tests/database/sql/scripts/functions."""
 from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster, temporary_directory
 

@@ -54,7 +54,7 @@ def converse(listener, sender):
 
 
 def run_drivers(listener_port, sender_port):
-    client = os.path.join(ROOT, "tests/cluster/client_notify.py")
+    client = os.path.join(ROOT, "tests/database/cluster/client_notify.py")
     code, text = run_program([python_with("asyncpg", "psycopg2"), client, str(listener_port), str(sender_port)])
     equal(0, code, text)
     return text

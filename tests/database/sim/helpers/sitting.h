@@ -1,5 +1,5 @@
 /* sitting.h - one history of the examination: a script is played on a simulated cluster of whole
- * nodes, and told as a film (exercises/tool/film.py says what stands in its lines).
+ * nodes, and told as a film (exercises/tool/films/film.py says what stands in its lines).
  *
  * The clients append to lists, and serializable.h judges what they were told. That shows *that*
  * something is wrong. To show *why*, the examiner also looks at every node after every event of the

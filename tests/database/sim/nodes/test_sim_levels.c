@@ -1,5 +1,5 @@
 /* test_sim_levels.c - feature levels in a simulated cluster, with the test as the coordinator of
- * level_service.h. tests/releases has the real old binaries. */
+ * level_service.h. tests/database/releases has the real old binaries. */
 #include "cairn_node_internal.h"
 #include "harness.h"
 #include "sim_client.h"

@@ -1,7 +1,7 @@
 """The differences from PostgreSQL that are no faults.
 
 RETRIES and DIFFERENCES hold only what the manual states: transactions.md and sql.md in final/docs, and
-tests/sql/minor-differences.md. No row may allow a hang, a wrong result, or a writer that fails at READ COMMITTED,
+final/docs/minor-differences.md. No row may allow a hang, a wrong result, or a writer that fails at READ COMMITTED,
 unless it is a deadlock's victim, has timed out, has lost a lock to a transfer, or its row violates a constraint.
 
 Each row has a test of a Difference, `d` (comparison.py). The first that applies is counted."""

@@ -1,4 +1,4 @@
--- Which of several functions a call means. tests/sql/calls.py tries random cases.
+-- Which of several functions a call means. tests/database/sql/calls.py tries random cases.
 \set VERBOSITY sqlstate
 CREATE SCHEMA own;
 SET search_path = own, public;
