@@ -1,4 +1,4 @@
-## author | make diagrams | redraw diagrams/*.svg (ONLY=name: one of them)
+## author | make diagrams | redraw diagrams/*/*.svg (ONLY=name: one of them)
 .PHONY: diagrams
 # Two are drawn from a store that the node of 02-engines makes.
 TOOLS.diagrams := diagrams/deps

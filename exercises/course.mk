@@ -19,7 +19,7 @@ TOOLS.lessons  := $(wildcard tests/course/lessons/deps)
 
 ## learn | make warmup | the first five minutes: lose a write to a power cut, and fix it
 warmup:
-	@$(TOOL)/warmup.py
+	@$(TOOL)/run.py project.warmup
 
 ## learn | make start CH=01 | copy a chapter's exercise to exercises/01-wal/src/, where you edit it
 ## learn | make start STAGE=3 STEP=2 | type a project step's given code into your files, and leave its exercises open
@@ -40,7 +40,7 @@ warmup:
 ## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7; TEST=name; JSON=1)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=1.2, PAGE=README.md; TRANSCRIPTS=0: run nothing)
-## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
+## author | make mutants | check that the tests catch the bugs in tests/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
 ## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
 EXERCISES := start grade hint solution progress reset update debug hunt timeline exam lab
 AUTHORING := mutants mutate lessons new-chapter
@@ -53,7 +53,7 @@ $(EXERCISES) $(AUTHORING):
 
 ## learn | make own-test | run the cmocka tests that you write in lesson 03.0; the first run creates their file
 own-test:
-	@$(TOOL)/own_test.py
+	@$(TOOL)/run.py grading.own_test
 
 ## learn | make model | drop a rule of the transaction protocol and show the shortest failing history (WITHOUT=one-ticket)
 # The test's own output is indented by six columns; the rest comes from the harness.

@@ -8,7 +8,7 @@ site:
 	@$(INSTALL_DEPS) exercises/tool/website/deps
 	@echo "  SITE  compiling $(if $(LIVE),the database for the browser,the recorder of the scenarios)"
 	@$(MAKE) $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
-	@CAIRN_BUILD=$(B) python3 -B exercises/tool/website/book.py $(site_options)
+	@CAIRN_BUILD=$(B) python3 -B exercises/tool/run.py website.book $(site_options)
 
 .PHONY: site
 COURSE_GOALS += site

@@ -37,7 +37,7 @@ def main() -> None:
         browser.call("/goog/cdp/execute", {"cmd": "Emulation.setScrollbarsHidden", "params": {"hidden": True}})
         browser.call("/goog/cdp/execute", {"cmd": "Emulation.setDeviceMetricsOverride", "params": {
             "width": WIDTH, "height": round(bottom) + 16, "deviceScaleFactor": 1, "mobile": False}})
-        browser.picture(str(Path(__file__).resolve().parents[1] / "dashboard.png"))
+        browser.picture(str(Path(__file__).resolve().parents[1] / "manual/dashboard.png"))
 
 
 if __name__ == "__main__":

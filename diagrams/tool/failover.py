@@ -103,4 +103,4 @@ def draw() -> str:
 
 
 if __name__ == "__main__":
-    (Path(__file__).resolve().parents[1] / "failover.svg").write_text(draw())
+    (Path(__file__).resolve().parents[1] / "manual/failover.svg").write_text(draw())

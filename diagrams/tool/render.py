@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Renders the course's diagrams: diagrams/sources/NAME.dot or NAME.seq becomes diagrams/NAME.svg. `make diagrams` calls it.
+"""Renders the course's diagrams: diagrams/FOLDER/NAME.dot or NAME.seq becomes NAME.svg beside it. `make diagrams` calls it.
 
     make diagrams                  those whose source has changed; generated sources are written first
     make diagrams ONLY=wal-batch   this one, changed or not
 
 To add a diagram:
-  1. Write diagrams/sources/my-idea.dot in plain Graphviz. Leave fonts, sizes, line widths and arrow heads
+  1. Write my-idea.dot in your chapter's folder, such as diagrams/01-wal/, under a name that no other folder has.
+     It is plain Graphviz. Leave fonts, sizes, line widths and arrow heads
      out: the defaults below are everybody's. Layout (rankdir, rank=same, clusters) is yours.
 
          digraph "A write, from the prompt to the disk" {
@@ -17,7 +18,7 @@ To add a diagram:
 
      For messages between nodes, write my-idea.seq instead; sequence.py describes the format.
   2. `make diagrams ONLY=my-idea`, look at it in a browser, commit the source and the .svg.
-  3. In a lesson: ![What it shows, in a sentence](../../diagrams/my-idea.svg)
+  3. In a lesson: ![What it shows, in a sentence](../../diagrams/01-wal/my-idea.svg)
 
 Colours are those of PALETTE, by their Graphviz names; each has a light and a dark form, and the
 picture follows the reader's theme on a background of its own. A colour may underline a meaning,
@@ -26,12 +27,13 @@ fontname="DejaVu Sans Mono". A picture wider than WIDTH_MAX would be shrunk on t
 One for the walkthrough must be legible on a phone: about 400 pixels wide, with text of 10 points.
 
 A diagram that is drawn from the source or from a run has a program in this folder, gen_NAME.py, which
-prints NAME.dot. Both NAME.dot and NAME.svg are committed; tests/course/diagrams/run draws them again.
+prints NAME.dot; create that file empty first, to choose its folder. Both NAME.dot and NAME.svg are committed; tests/course/diagrams/run draws them again.
 The pictures stack-NN.svg have no source file: stack.py makes them from the map of the course.
 
 Each version of Graphviz writes other bytes, so the SVG's first line has hashes of what it was made from: its
 Graphviz source, and the style below. The tests compare those. Python's library only.
 """
+import glob
 import hashlib
 import os
 import re
@@ -44,7 +46,6 @@ import stack
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PICTURES = os.path.dirname(HERE)
-SOURCES = os.path.join(PICTURES, "sources")
 WIDTH_MAX = 960  # CSS pixels
 LABEL_SHIFT = 4  # points
 
@@ -170,22 +171,39 @@ def read(path):
         return file.read()
 
 
+def source_paths(name="*"):
+    return sorted(path for suffix in ("dot", "seq") for path in glob.glob(f"{glob.escape(PICTURES)}/*/{name}.{suffix}"))
+
+
 def names():
-    files = [name[:-4] for name in os.listdir(SOURCES) if name.endswith((".dot", ".seq"))]
-    return sorted([*files, *stack.PICTURES])
+    return sorted([*(os.path.basename(path)[:-4] for path in source_paths()), *stack.PICTURES])
+
+
+def source_path(name):
+    first, *others = source_paths(name)
+    if others:
+        raise Refused(f"{os.path.relpath(first)} and {os.path.relpath(others[0])} have the same name")
+    return first
+
+
+def picture_path(name):
+    if name in stack.PICTURES:
+        chapter, = glob.glob(f"{glob.escape(os.path.dirname(PICTURES))}/chapters/{name[-2:]}-*")
+        return os.path.join(PICTURES, os.path.basename(chapter), name + ".svg")
+    return source_path(name)[:-4] + ".svg"
 
 
 def source_file(name):
     if name in stack.PICTURES:
         return "stack.py"
-    return name + (".seq" if os.path.exists(os.path.join(SOURCES, name + ".seq")) else ".dot")
+    return os.path.basename(source_path(name))
 
 
 def source_of(name):
     """The diagram's Graphviz source."""
     if name in stack.PICTURES:
         return stack.to_dot(stack.PICTURES[name])
-    text = read(os.path.join(SOURCES, source_file(name)))
+    text = read(source_path(name))
     try:
         return sequence.to_dot(text) if source_file(name).endswith(".seq") else text
     except ValueError as problem:
@@ -193,7 +211,7 @@ def source_of(name):
 
 
 def is_current(name):
-    path = os.path.join(PICTURES, name + ".svg")
+    path = picture_path(name)
     return os.path.exists(path) and stamp(source_of(name)) in read(path).partition("\n")[0]
 
 
@@ -211,6 +229,7 @@ def generate(name):
 
 def write(path, text):
     if not os.path.exists(path) or read(path) != text:
+        os.makedirs(os.path.dirname(path), exist_ok=True)
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
         print(f"  DRAW  {os.path.relpath(path)}")
@@ -221,16 +240,16 @@ def main():
     if not shutil.which("dot"):
         sys.exit("diagrams: there is no Graphviz here; `make diagrams` installs it")
     failed = False
-    known = sorted(set(names()) | set(generators()))
+    known = names()
     for name in wanted or known:
         name = os.path.splitext(os.path.basename(name))[0]
         try:
             if name not in known:
-                raise Refused(f"there is no diagrams/sources/{name}.dot; there are: {', '.join(known)}")
+                raise Refused(f"there is no diagrams/*/{name}.dot; there are: {', '.join(known)}")
             if name in generators():
-                write(os.path.join(SOURCES, name + ".dot"), generate(name))
+                write(source_path(name), generate(name))
             if wanted or not is_current(name):
-                write(os.path.join(PICTURES, name + ".svg"), render(source_of(name), name))
+                write(picture_path(name), render(source_of(name), name))
         except Refused as problem:
             print(f"diagrams/{name}: {problem}", file=sys.stderr)
             failed = True

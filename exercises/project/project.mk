@@ -1,14 +1,15 @@
-# The project: exercises/tool/project/project.py compiles the learner's files against lib/ alone, and links them with
+# The project: exercises/tool/project/ compiles the learner's files against lib/ alone, and links them with
 # one of these lists. The flags of the reference are for editors and linters.
 PROJECT        := exercises/project
 include $(PROJECT)/flags.mk
-GRADER_SOURCES := $(wildcard $(PROJECT)/grader/*.c) $(addprefix project/,$(wildcard $(PROJECT_SIM:=/*.c)))
+GRADER_SOURCES := $(wildcard $(PROJECT)/grader/*.c $(PROJECT)/grader/*/*.c) \
+                  $(addprefix project/,$(wildcard $(PROJECT_SIM:=/*.c)))
 PROJECT_GRADER := $(call object,$(GRADER_SOURCES)) $(OBJ.lib)
 PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
 $(eval $(call compile_dir,$(PROJECT)/host,lib))
 $(eval $(call compile_dir,$(PROJECT)/paxos,lib,-iquote $(PROJECT)/host))
 $(eval $(call compile_dir,exercises/warmup/given,lib,-iquote $(PROJECT)/host))
-$(eval $(call compile_dir,$(PROJECT)/grader,lib,$(addprefix -iquote ,$(PROJECT)/host $(PROJECT_SIM))))
+$(eval $(call compile_dir,$(PROJECT)/grader,lib,$(addprefix -iquote ,$(PROJECT)/host $(PROJECT)/grader $(PROJECT_SIM))))
 REFERENCE_FLAGS := -DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*))
 $(foreach d,$(wildcard $(PROJECT)/reference/[1-9]-*),$(eval $(call compile_dir,$(d),lib,$(REFERENCE_FLAGS))))
 COMPILE.$(PROJECT)/src := $(CC) $(BASE) $(PROJECT_FLAGS) -iquote $(PROJECT)/host $(QUOTE.lib) $(PKG_CFLAGS.lib)

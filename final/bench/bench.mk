@@ -70,9 +70,9 @@ bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FIN
 # build it.
 ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS)),)
 UNMETERED := gen final chapters/06-simulation chapters/16-etcd chapters/18-functions chapters/19-search \
-             $(addprefix chapters/02-engines/,mem lsm btree rocksdb) \
-             $(addprefix chapters/14-sql/,ddl builds pg_catalog) \
-             $(addprefix chapters/17-operations/,backup dashboard feeds security)
+             $(addprefix chapters/02-engines/src/,mem lsm btree rocksdb) \
+             $(addprefix chapters/14-sql/src/,ddl builds pg_catalog) \
+             $(addprefix chapters/17-operations/src/,backup dashboard feeds security)
 METERED   := $(filter-out $(UNMETERED:%=$(B)/obj/%/%),$(PRODUCT))
 DIVERTED  := $(shell sed -n 's/^DIVERT(\(.*\));/-Wl,--wrap=\1/p' final/bench/model/meter.c)
 MODEL_OBJ := $(call object,$(wildcard final/bench/model/*.c)) $(filter-out $(METERED),$(WHOLE)) \

@@ -1,9 +1,9 @@
 /* chaos_bank.h - the bank workload of `cairn chaos`, and its checks.
  *
- * As in tests/database/cluster/nodes/test_bank.py, every node has a teller, which moves money between
- * accounts in several ranges, and an auditor, which reads the total. Each transfer also inserts a
- * ledger row, and the bank remembers which transfers were acknowledged, aborted or left without an
- * answer. */
+ * As in tests/database/cluster/nodes/test_bank.py, every node has a teller, which moves money
+ * between accounts in several ranges, and an auditor, which reads the total. Each transfer also
+ * inserts a ledger row, and the bank remembers which transfers were acknowledged, aborted or left
+ * without an answer. */
 #ifndef CAIRN_CHAOS_BANK_H
 #define CAIRN_CHAOS_BANK_H
 

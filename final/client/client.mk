@@ -6,7 +6,7 @@ LIBCAIRN      := $(if $(DARWIN),libcairn.1.dylib,libcairn.so.1)
 LIBCAIRN_LINK := $(if $(DARWIN),libcairn.dylib,libcairn.so)
 LIBCAIRN_NAME := $(if $(DARWIN),-install_name @rpath/,-z defs -Xlinker -soname=)$(LIBCAIRN)
 LIBCAIRN_SRC  := $(wildcard final/client/*.c) \
-                 $(patsubst %,lib/%.c,arena budget buf codec mem message prng slice status) \
+                 $(patsubst %,lib/base/%.c,arena budget buf codec mem message prng slice status) \
                  $(patsubst %,chapters/03-rpc/src/%.c,redirect retry) \
                  $(patsubst %,chapters/16-etcd/src/transport/%.c,base64 grpc_client grpc_wire) \
                  $(patsubst %,chapters/17-operations/src/security/%.c,tls_context tls_session) \

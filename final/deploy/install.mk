@@ -7,7 +7,7 @@ INSTALL_ROOT = $(call expand_home,$(DESTDIR))$(call expand_home,$(PREFIX))
 LIBCAIRN_FILES := include/cairn.h lib/$(LIBCAIRN) lib/$(LIBCAIRN_LINK) lib/pkgconfig/cairn.pc
 PICTURES := bench-scale-out bench-sustained layers query-flow request-path topology
 DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md) chapters/glossary.md \
-        final/docs/minor-differences.md $(PICTURES:%=diagrams/%.svg)
+        $(PICTURES:%=diagrams/manual/%.svg)
 INSTALLED = $(LIBCAIRN_FILES) $(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS)))
 INSTALLED_PATHS = $(foreach f,$(INSTALLED),"$(INSTALL_ROOT)/$(f)")
 

@@ -1,9 +1,9 @@
 /* live.h - a cluster for people who look on: three or four whole nodes on simulated machines, a
  * terminal that speaks SQL to them, and hands that crash nodes, cut links and move ranges.
  *
- * The page of the course and the lessons' scenarios run on it (final/live/), and tests/course/live drives
- * it by the same lines. Virtual time passes only in live_run and in the command `run`: the caller
- * sets the pace.
+ * The page of the course and the lessons' scenarios run on it (final/live/), and tests/course/live
+ * drives it by the same lines. Virtual time passes only in live_run and in the command `run`: the
+ * caller sets the pace.
  *
  * The commands, a line each, are listed in exercises/AUTHORING.md ("A cluster on the page"). Two
  * more are for the page itself:

@@ -8,7 +8,8 @@ LIVE_ABSENT := lib/env/env_uv% lib/coroutines/co_switch.c lib/coroutines/co_stac
 LIVE_ABSENT += %/engine_rocksdb_ingest.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c
 LIVE_ABSENT += %/sql_unicode.c %/sql_collator.c %/sql_regex.c %/sql_regex_options.c %/sql_regex_translate.c
 LIVE_ABSENT += %/sql_functions_digest.c %/sql_functions_crypt.c
-LIVE_ABSENT += chapters/16-etcd/% gen/16-etcd/% $(patsubst %,chapters/17-operations/%/%,demo security backup)
+LIVE_ABSENT += chapters/16-etcd/% gen/16-etcd/% \
+               $(patsubst %,chapters/17-operations/%/%,demo src/security src/backup)
 LIVE_ABSENT += %/backup.pb-c.c %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c
 LAYERS_SRC  := $(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ) $(PROMPT_OBJ),$(PRODUCT)))
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/owner_guard.c \

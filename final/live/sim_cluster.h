@@ -1,5 +1,5 @@
-/* sim_cluster.h - complete nodes on simulated machines: what the campaigns of tests/database/sim break, and
- * what runs on the page of the course.
+/* sim_cluster.h - complete nodes on simulated machines: what the campaigns of tests/database/sim
+ * break, and what runs on the page of the course.
  *
  * Machines 1..n run cairnd's node on port 9001 with the in-memory engine, whose files lie on the
  * simulated disks; they found the cluster. One more machine runs the clients, and those that are

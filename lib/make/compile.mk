@@ -10,7 +10,7 @@ TO_OBJECT = -MMD -MP -MT $@ -MF $(@:.o=.d.tmp) -c -o $(@:.o=.tmp) $< \
 # The sources see the headers up to the layer, and the libraries up to the lower layer, which defaults to the same.
 define compile_dir
 COMPILE.$(1) := $(CC) $(BASE) $(STRICT) $(3) $(call upto,QUOTE,$(2)) $(call upto,PKG_CFLAGS,$(or $(4),$(2)))
-COMPILED     += $$(wildcard $(1)/*.c $(if $(filter tests/%,$(1)),,$(1)/*/*.c $(1)/*/*/*.c))
+COMPILED     += $$(call sources,$(if $(filter tests/%,$(1)),$(1),$(call below,$(1))),*.c)
 $$(call remember,$(B)/obj/$(1)/.flags,$$(COMPILE.$(1)))
 
 $(B)/obj/$(1)/%.o: $(1)/%.c $(B)/obj/$(1)/.flags | $(call upto,GEN_H,$(2)) $(B)/compile_commands.json
@@ -23,8 +23,9 @@ $(eval $(call compile_dir,lib,lib))
 $(foreach c,$(CHAPTERS),$(eval $(call compile_dir,chapters/$(c),$(c))))
 $(eval $(call compile_dir,final,$(TOP),$(QUOTE.final) $(PKG_CFLAGS.final)))
 
-# $(call protoc_for,layer): a proto may import those of the layers below.
-protoc_for = $(PROTOC) $(addprefix --proto_path=,$(call upto,PROTO_PATH,$(1)))
+# $(call protoc_for,layer,folder): a proto may import those of the layers below. Its own folder comes first, because
+# protoc names the output after the first folder that contains the proto, at any depth.
+protoc_for = $(PROTOC) $(addprefix --proto_path=,$(2) $(filter-out $(2),$(call upto,PROTO_PATH,$(1))))
 
 # $(call generate_dir,layer,folder) defines the rules for the folder's protos.
 define generate_dir
@@ -33,7 +34,7 @@ $$(call remember,$(B)/obj/gen/$(1)/.flags,$$(COMPILE.gen/$(1)))
 
 build/gen/$(1)/%.pb-c.c build/gen/$(1)/%.pb-c.h: $(2)/%.proto
 	$$(call say,PROTO $$<)
-	$(Q)mkdir -p build/gen/$(1) && $$(call protoc_for,$(1)) --c_out=build/gen $$<
+	$(Q)mkdir -p build/gen/$(1) && $$(call protoc_for,$(1),$(2)) --c_out=build/gen $$<
 	$(Q)mv build/gen/$$*.pb-c.[ch] build/gen/$(1)
 
 $(B)/obj/gen/$(1)/%.o: build/gen/$(1)/%.c $(B)/obj/gen/$(1)/.flags | $(call upto,GEN_H,$(1))

@@ -4,13 +4,10 @@
 LEARNER_FILES := $(wildcard exercises/*/src/*.c exercises/*/hunt/*.c exercises/*/test/*.c)
 EDITOR_FILES  := $(COMPILED) $(LEARNER_FILES)
 
-top_folder    = $(word 1,$(subst /, ,$(1)))
 second_folder = $(word 2,$(subst /, ,$(1)))
 
-# A source has the command of its own folder, of its chapter, or of final/.
-flags_of = $(or $(COMPILE.$(call folders,$(1))),\
-                $(COMPILE.$(top_folder)/$(second_folder)),\
-                $(COMPILE.$(top_folder)))
+# A source has the command of the nearest folder above it that has one.
+flags_of = $(if $(findstring /,$(1)),$(or $(COMPILE.$(call folders,$(1))),$(call flags_of,$(call folders,$(1)))))
 source_command = $(flags_of) -c -o $(call object,$(1)) $(1)
 
 # An exercise is compiled like its chapter, or like that chapter's tests. The labs and the exam see all chapters.

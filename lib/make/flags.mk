@@ -23,7 +23,8 @@ endif
 
 # For a learner's files. A skeleton leaves parameters and helpers unused, but the other warnings are always bugs.
 LEARNER := -Wno-unused -Wno-unused-parameter -Werror=implicit-function-declaration -Werror=implicit-int \
-           -Werror=return-type -Werror=incompatible-pointer-types -Werror=int-conversion -include tests/support/harness/todo.h
+           -Werror=return-type -Werror=incompatible-pointer-types -Werror=int-conversion \
+           -include tests/support/harness/todo.h
 
 # Some kernels load a position-independent program where AddressSanitizer keeps its own memory.
 LINK.asan := $(if $(filter Linux,$(MACHINE)),-no-pie)

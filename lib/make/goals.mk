@@ -7,7 +7,7 @@ BARE       := $(if $(filter-out $(BARE_GOALS),$(GOALS_ASKED)),,yes)
 
 # BUILDS.goal has patterns of files in $(B), or paths in tests/. A goal without an entry may build everything.
 only_lib     := $(B)/obj/lib/%
-chosen_tests := $(wildcard $(if $(CH),tests/$(CH) tests/$(CH)-*,$(if $(SUITE),tests/*/test_$(SUITE).c)))
+chosen_tests := $(call test_paths,$(if $(CH),$(CH) $(CH)-*,$(if $(SUITE),*/test_$(SUITE).c)))
 
 BUILDS.run             := $(or $(RUN_PROGRAMS),$(only_lib))
 BUILDS.node            := $(or $(NODE_CHAPTER:%=$(B)/%/node),$(only_lib))

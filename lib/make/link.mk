@@ -37,7 +37,7 @@ FAST_LIBS := $(if $(filter tsan,$(VARIANT)),$(WHOLE_LIBS),$(FAST_LIBS))
 OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 
 # `make QUIC=1` changes the objects and libraries of cairnd.
-QUIC_RULES := $(wildcard chapters/*/quic/quic.mk)
+QUIC_RULES := $(wildcard chapters/*/src/quic/quic.mk)
 include $(QUIC_RULES)
 
 # cairn, cairnd and the benchmarks. A benchmark links everything.

@@ -22,7 +22,8 @@ ALL_DEPS     := $(wildcard $(PRODUCT_DEPS) tests/support/deps)
 
 # $(call deps_for,path): a path that names a layer, such as 01-wal/node, needs only the layers up to that one.
 layer_in     = $(lastword $(filter $(LAYERS),$(subst /, ,$(1))))
-deps_for     = $(or $(call upto,DEPS_FILE,$(layer_in)),$(PRODUCT_DEPS)) $(if $(findstring tests/,$(1)),tests/support/deps)
+deps_for     = $(or $(call upto,DEPS_FILE,$(layer_in)),$(PRODUCT_DEPS)) \
+               $(if $(findstring tests/,$(1)),tests/support/deps)
 WANTED_DEPS := $(foreach path,$(GOAL_PATHS:$(B)/%=%),$(call deps_for,$(path)))
 
 # build/deps.mk holds what pkg-config says, as PKG_CFLAGS.<dir> and PKG_LIBS.<dir>, for the files in INSTALLED_DEPS.
@@ -47,11 +48,11 @@ $(B)/obj/%/sql_zones.o: OBJECT_FLAGS := $(if $(ZONES_DIRECTORY),-DZONES_DIRECTOR
 .PHONY: deps doctor
 
 ## build | make deps | install the libraries of all chapters, and psql, pgbench, gdb and git
-TOOLS.deps := $(wildcard tests/database/sql/deps tests/course/lessons/deps exercises/tool/*-deps)
+TOOLS.deps := $(wildcard tests/database/sql/deps tests/course/lessons/deps exercises/tool/*/*-deps)
 deps:
 	@$(INSTALL_DEPS) $(ALL_DEPS)
 
 ## build | make doctor | show what is installed, the number of cores and the speed of disk syncs
 doctor:
 	@$(DEPS) doctor $(ALL_DEPS) \
-	  $(wildcard tests/*/deps tests/*/breadth-deps diagrams/deps exercises/tool/*deps)
+	  $(call test_paths,*/deps */breadth-deps) $(wildcard diagrams/deps exercises/tool/*/*deps)

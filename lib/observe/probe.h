@@ -1,8 +1,8 @@
 /* probe.h - lets the project's recorder see what an event loop does.
  *
- * A probe is compiled only with -DCAIRN_PROBES, which exercises/tool/project/project_record.py passes when
- * it builds the replay of a run. Every other program contains no trace of it. A file that has a
- * probe must be listed there. */
+ * A probe is compiled only with -DCAIRN_PROBES, which exercises/tool/project/project_record.py
+ * passes when it builds the replay of a run. Every other program contains no trace of it. A file
+ * that has a probe must be listed there. */
 #ifndef CAIRN_PROBE_H
 #define CAIRN_PROBE_H
 

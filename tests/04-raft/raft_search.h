@@ -40,7 +40,8 @@ void search_shorter(struct finding *finding, const struct search_options *option
 
 /* What happens, a sentence a line, to stdout. */
 void search_tell(const struct finding *finding);
-/* The same for exercises/tool/films/film.py, and the verdict; false if the file cannot be written. */
+/* The same for exercises/tool/films/film.py, and the verdict; false if the file cannot be
+ * written. */
 bool search_film(const struct finding *finding, const char *path);
 
 #endif

@@ -14,7 +14,7 @@ from contextlib import ExitStack
 from cairntest import check
 from cairntest.postgres import Postgres
 
-sys.path.append(os.path.join(os.path.dirname(__file__), "..", "releases"))
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "database", "releases"))
 import releases  # noqa: E402
 
 WORDS_PER_QUERY = 1000

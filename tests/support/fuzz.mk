@@ -8,14 +8,14 @@
 
 FUZZ_SOURCES := $(wildcard tests/[0-9]*/fuzz_*.c tests/[0-9]*/reference/fuzz_*.c)
 FUZZERS      := $(patsubst fuzz_%.c,%,$(notdir $(FUZZ_SOURCES)))
-FUZZED_LIB   := $(patsubst %,lib/%.c,arena buf codec mem message slice)
+FUZZED_LIB   := $(patsubst %,lib/base/%.c,arena buf codec mem message slice)
 
 FUZZED.frame          := chapters/03-rpc/src/frame.c
 MAX_LEN.frame         := 8192
 FUZZED.commit_run     := chapters/11-transactions/src/extras/writes/commit_run.c
 MAX_LEN.commit_run    := 512
-FUZZED.text           := chapters/12-values/src/types/*.c chapters/12-values/src/numeric/numeric*.c \
-                         lib/time/calendar.c lib/time/time_zone.c
+FUZZED.text           := chapters/12-values/src/types/*.c chapters/12-values/src/types/*/*.c \
+                         chapters/12-values/src/numeric/numeric*.c lib/time/calendar.c lib/time/time_zone.c
 MAX_LEN.text          := 128
 FUZZED.statement      := chapters/13-queries/src/reader/cli_statement.c
 MAX_LEN.statement     := 256
@@ -40,7 +40,7 @@ FUZZED.login          := $(patsubst %,chapters/17-operations/src/security/%.c,sc
 MAX_LEN.login         := 512
 FUZZED.network_rules  := chapters/17-operations/src/regions/network_rules.c
 MAX_LEN.network_rules := 256
-FUZZED.plpgsql        := $(patsubst %,chapters/18-functions/%.c,\
+FUZZED.plpgsql        := $(patsubst %,chapters/18-functions/src/%.c,\
                            plpgsql/pl_parser* plpgsql/pl_conditions routines/routine_grammar)
 # The bodies in the SQL tests, and some of their statements within a body.
 SEEDS.plpgsql          = cd $$corpus; scripts="$(CURDIR)"/tests/database/sql/scripts/functions; \
@@ -49,8 +49,7 @@ SEEDS.plpgsql          = cd $$corpus; scripts="$(CURDIR)"/tests/database/sql/scr
                          grep -hE '^(create|alter|drop) (trigger|function).*;$$' \
                            "$$scripts"/functions.sql "$$scripts"/triggers.sql | \
                          awk '{ print "begin " $$0 " end" >("ddl" NR); close("ddl" NR) }'
-FUZZED.search         := chapters/19-search/src/text/*.c chapters/12-values/src/types/sql_ts*.c \
-                         chapters/12-values/src/types/search/sql_format_search.c
+FUZZED.search         := chapters/19-search/src/text/*.c chapters/12-values/src/types/search/*.c
 MAX_LEN.search        := 200
 SEEDS.search           = grep -o "'[^']*'" tests/database/sql/scripts/values/text_search.sql | tr -d "'" | \
                          awk -v dir=$$corpus '{ printf "%s", $$0 >(dir "/seed" NR); close(dir "/seed" NR) }'

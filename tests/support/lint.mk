@@ -11,9 +11,9 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.13-q
 	@$(LINT_ENV) BUILD=$(B) python3 tests/support/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
 ## test | make format | run clang-format and wrap long comments, except in exempt files (FILES="a.c b.h": only those)
-FORMATTED_FOLDERS = lib $(addprefix $(PROJECT)/,host grader paxos) exercises/warmup/given $(PROJECT)/reference/* \
-                    $(addprefix chapters/,* */* */extras/*) final/* final/*/* \
-                    $(addprefix tests/,* */reference */model */lab sim/*)
+FORMATTED_FOLDERS = $(foreach top,lib chapters final,$(call below,$(top))) exercises/warmup/given \
+                    $(addprefix $(PROJECT)/,host grader grader/* paxos reference/*) \
+                    $(call test_paths,* */reference */model */lab sim/*)
 FILES ?= $(wildcard $(FORMATTED_FOLDERS:%=%/*.[ch]) exercises/labs/stubs/*.c tests/course/labs/alternates/*.c)
 FORMATTED    = $(filter-out $(file <tests/support/lint/exempt),$(filter %.c %.h,$(FILES:./%=%)))
 TOOLS.format := tests/support/lint/deps

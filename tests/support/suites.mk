@@ -1,17 +1,18 @@
 # Builds the C test suites.
 
-# A folder tests/NAME may have three more with suites: reference/ (white-box tests, which are never graded), model/ (an
+# A folder of tests may have three more with suites: reference/ (white-box tests, which are never graded), model/ (an
 # exhaustive check of a protocol) and lab/ (needs instrumented code, so only `make lab` runs it).
-# The sources of tests/database/sim are in folders by subject, but it counts as one folder and its programs lie side by side.
-SUITE_SOURCES := $(wildcard $(patsubst %,tests/%/test_*.c,* */reference */model */lab sim/*))
-program_of     = $(basename $(if $(filter tests/database/sim/%,$(1)),tests/database/sim/$(notdir $(1)),$(1)))
+# The path of a program leaves out the folder's group: the suites of tests/database/sim are in $(B)/tests/sim. Their
+# sources are in folders by subject, but count as one folder.
+SUITE_SOURCES := $(sort $(call test_paths,$(patsubst %,%/test_*.c,* */reference */model */lab sim/*)))
+program_of     = tests/$(basename $(if $(filter tests/database/sim/%,$(1)),sim/$(notdir $(1)),$(call test_names,$(1))))
 programs_of    = $(foreach source,$(1),$(call program_of,$(source)))
 SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(call programs_of,$(SUITE_SOURCES)))))
 
 # The functions below take a folder of SUITE_DIRS, such as 04-raft/reference.
-source_folders = tests/$(1) $(if $(filter sim,$(1)),tests/database/sim/*)
-suites_in      = $(sort $(wildcard $(source_folders:%=%/test_*.c)))
-sources_in     = $(wildcard $(source_folders:%=%/*.c))
+source_folders = $(call test_paths,$(1) $(if $(filter sim,$(1)),sim/*))
+suites_in      = $(call sources,$(source_folders),test_*.c)
+sources_in     = $(call sources,$(source_folders),*.c)
 
 SUITE_BINS  := $(foreach folder,$(SUITE_DIRS),$(addprefix $(B)/,$(call programs_of,$(call suites_in,$(folder)))))
 LAB_BINS    := $(patsubst %.c,$(B)/%,$(wildcard tests/*/lab/test_*.c))
@@ -24,12 +25,13 @@ HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
 # others (sim, final), which link everything.
 suite_layer = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
 
-suite_includes = tests/support/harness tests/$(1:/reference=) $(if $(filter final sim,$(1)),tests/database/sim/helpers)
+suite_includes = $(call test_paths,harness $(1:/reference=) $(if $(filter final sim,$(1)),sim/helpers))
 suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.tests) \
                  $(if $(suite_layer),,$(PKG_CFLAGS.final))
 
 $(foreach folder,$(sort harness $(SUITE_DIRS)),\
-  $(eval $(call compile_dir,tests/$(folder),$(TOP),$(call suite_flags,$(folder)),$(call suite_layer,$(folder)))))
+  $(foreach path,$(call test_paths,$(folder)),\
+    $(eval $(call compile_dir,$(path),$(TOP),$(call suite_flags,$(folder)),$(call suite_layer,$(folder))))))
 COMPILED += $(wildcard tests/database/sim/*/*.c)
 
 # Most tests run once, so optimizing them takes longer than it saves. The models search millions of states.

@@ -1,4 +1,4 @@
-# Runs the tests: the suites that suites.mk builds, and the scripts that the files tests/*/jobs name.
+# Runs the tests: the suites that suites.mk builds, and the scripts that the files `jobs` name.
 
 .PHONY: test check verdicts soak asan tsan valgrind coverage
 
@@ -6,23 +6,23 @@
 RUN_TESTS = CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-120000} \
             python3 tests/support/harness/run_suites.py --build=$(B) $(if $(LIST),--list)
 
-# ---- jobs (tests/support/harness/jobs.py describes their files) ------------------------------------------
+# ---- jobs (tests/support/harness/jobs.py describes their files) ----------------------------------
 
-all_jobs    = $(wildcard tests/*/jobs)
+all_jobs    = $(call test_paths,*/jobs)
 all_tiers   = $(sort $(shell awk '/^[a-z]/ { print $$1 }' /dev/null $(all_jobs)))
 CHECK_PARTS = $(filter-out test soak tool,$(all_tiers))
 
 # $(call job_files,folders) are the files of those folders that SKIP does not name.
-job_files = $(wildcard $(patsubst %,tests/%/jobs,$(filter-out $(SKIP),$(1))))
+job_files = $(call test_paths,$(addsuffix /jobs,$(filter-out $(SKIP),$(1))))
 # $(call job_dirs,files,tiers,condition in awk) are the folders that have such a job.
-job_dirs = $(sort $(if $(1),$(shell awk 'index(" $(2) ", " " $$1 " ") $(3) { print FILENAME }' $(1) | cut -d/ -f2)))
+job_dirs = $(notdir $(call folders,$(if $(1),$(shell awk 'index(" $(2) ", " " $$1 " ") $(3) { print FILENAME }' $(1)))))
 # $(call deps_of,folders,tiers) are the deps files of those jobs.
-deps_of = $(wildcard $(foreach folder,$(1),tests/$(folder)/deps $(2:%=tests/$(folder)/%-deps)))
+deps_of = $(call test_paths,$(foreach folder,$(1),$(folder)/deps $(2:%=$(folder)/%-deps)))
 
 # ---- what the command line picks -----------------------------------------------------------------
 
 # CH=04 or CH=lib picks a folder of tests/, SUITE=log or SUITE=test_log a suite, and TEST=name one of its tests.
-test_dirs     := $(notdir $(patsubst %/,%,$(wildcard tests/*/)))
+test_dirs     := $(notdir $(filter-out $(TEST_GROUPS),$(call folders,$(call test_paths,*/.))))
 picked_dirs   := $(if $(CH),$(filter $(CH) $(CH)-%,$(test_dirs)),$(test_dirs))
 suite_folders := $(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model)
 suite_names   := $(if $(SUITE),$(SUITE) test_$(SUITE),%)
@@ -49,15 +49,15 @@ tested_programs := $(if $(with_breadth),$(picked_programs),$(NODE_BINS) $(FINAL_
 # ---- the targets ---------------------------------------------------------------------------------
 
 ## test | make test | run the chapters' suites, the SQL scripts, and some simulated and real clusters (SKIP="cluster sql")
-## test | make test CH=04 | run the tests of one chapter, or of another folder of tests/ such as lib, sim, sql or cluster
-## test | make test SUITE=log | run one suite, tests/*/test_log.c (TEST=name: one of its tests)
+## test | make test CH=04 | run the tests of one chapter, or of another folder below tests/ such as lib, sim, sql or cluster
+## test | make test SUITE=log | run one suite, test_log.c (TEST=name: one of its tests)
 tiers_with_tools = $(test_tiers) $(if $(CH),$(CHECK_PARTS))
 TOOLS.test   = $(call deps_of,$(call job_dirs,$(picked_jobs),$(tiers_with_tools)),$(test_tiers) $(if $(CH),tools))
 test_options = $(if $(SUITE)$(filter $(CH) $(CH)-%,$(CHAPTERS)),,--progress) $(if $(CH)$(SUITE)$(V),,--brief) \
                $(if $(CH),--whole) $(if $(picked_test),--test="$(picked_test)")
 test: $(picked_suites) $(tested_programs)
 	@$(RUN_TESTS) --tiers="$(test_tiers)" --skip="$(filter $(SKIP),$(picked_dirs))" $(test_options) \
-	$(picked_suites) $(if $(SUITE),,$(wildcard $(picked_dirs:%=tests/%/jobs)))
+	$(picked_suites) $(if $(SUITE),,$(call test_paths,$(picked_dirs:%=%/jobs)))
 
 ## test | make check | run the slower checks (PART=lint: one of those in tests/README.md; SKIP=fuzzing; PROOFS=3, MUTANTS=all, SAMPLE=7, SINCE=commit)
 # Each part runs even if an earlier one has failed.

@@ -1,6 +1,6 @@
-/* sim_lab_film.c - what happens to the cluster, as lines that exercises/tool/films/film.py draws: it says
- * what stands in them. Each event has a lane, a node's or that of the client, which is the last,
- * and a sentence. Watching changes nothing. */
+/* sim_lab_film.c - what happens to the cluster, as lines that exercises/tool/films/film.py draws:
+ * it says what stands in them. Each event has a lane, a node's or that of the client, which is the
+ * last, and a sentence. Watching changes nothing. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

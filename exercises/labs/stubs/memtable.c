@@ -1,4 +1,5 @@
-/* memtable.c - your own design. The contract is in the header and in chapters/01-wal/lessons/lab.md. */
+/* memtable.c - your own design. The contract is in the header and in
+ * chapters/01-wal/lessons/lab.md. */
 #include "memtable.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* mvcc_read.c - your own design. The contract is in the header and in chapters/10-mvcc/lessons/lab.md. */
+/* mvcc_read.c - your own design. The contract is in the header and in
+ * chapters/10-mvcc/lessons/lab.md. */
 #include <assert.h>
 
 #include "codec.h"

@@ -1,4 +1,5 @@
-/* sql_sorter.c - your own design. The contract is in the header and in chapters/14-sql/lessons/lab.md. */
+/* sql_sorter.c - your own design. The contract is in the header and in
+ * chapters/14-sql/lessons/lab.md. */
 #include "sql_sorter.h"
 
 #include "mem.h"

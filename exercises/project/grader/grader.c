@@ -1,6 +1,6 @@
-/* grader.c - runs one scenario and writes its trace, which exercises/tool/project/project_trace.py reads.
- * A line of the trace has five columns separated by tabs: kind, milliseconds, node, topic, text.
- * A line of the kind "fields" holds the fields of the next line. */
+/* grader.c - runs one scenario and writes its trace, which exercises/tool/project/project_trace.py
+ * reads. A line of the trace has five columns separated by tabs: kind, milliseconds, node, topic,
+ * text. A line of the kind "fields" holds the fields of the next line. */
 #include "grader.h"
 
 #include <stdarg.h>

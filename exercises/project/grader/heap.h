@@ -1,9 +1,9 @@
 /* heap.h - notes which node has allocated each block, so that a crashed node's memory is freed.
  *
- * No source calls the allocators below by name. On Linux, exercises/tool/project/project_build.py gives the
- * learner's code a private copy of the allocating modules of lib/, and renames `malloc` in both to
- * `heap_malloc`, and so on. What the simulator allocates during a node's turn, such as the contents
- * of its disk, therefore belongs to no node. */
+ * No source calls the allocators below by name. On Linux, exercises/tool/project/project_build.py
+ * gives the learner's code a private copy of the allocating modules of lib/, and renames `malloc`
+ * in both to `heap_malloc`, and so on. What the simulator allocates during a node's turn, such as
+ * the contents of its disk, therefore belongs to no node. */
 #ifndef PROJECT_HEAP_H
 #define PROJECT_HEAP_H
 

@@ -24,7 +24,8 @@ WEIGHTS = {"first-reply": 1, "malformed": 1, "commands": 3, "power-cuts": 20,
            "group-loss": 60, "forwarding": 3, "gateway-restarts": 3}
 CPU_MAX_S = TIME_LIMIT_S // 8  # of the reference: there is half a core, and a student's program may be slower
 COURSE = ["Makefile", "LICENSE", "lib", "chapters", "final", "tests", "exercises", "diagrams"]
-NOT_PACKED = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)|tests/database/releases/fixtures/")
+NOT_PACKED = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)"
+                        r"|tests/database/releases/fixtures/")
 
 
 def listed(options: Options, name: str) -> list[str]:
@@ -131,7 +132,7 @@ def archive_files(assignment: Json) -> dict[str, bytes]:
                  if path.is_file() and not NOT_PACKED.match(str(path))}
     else:
         texts.update(handout_files())
-        add_module(texts, "autograder")
+        add_module(texts, "classroom.autograder")
     return {**files, **{path: text.encode() for path, text in texts.items()}}
 
 

@@ -38,9 +38,11 @@ def stop(process: subprocess.Popen[str]) -> None:
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def run_grader(script: str, *arguments: str, seconds: float) -> Json:
-    """Returns the report, which has at least `error`. `script` is a file of the tool, or "" for its main program."""
-    command = [sys.executable, "-B", str(Path(__file__).parent / script), *arguments, "JSON=1"]
+def run_grader(module: str, *arguments: str, seconds: float) -> Json:
+    """Returns the report, which has at least `error`. `module` is one of the tool, or "" for its main program."""
+    tool = Path(__file__).parents[1]
+    program = [str(tool / "run.py"), module] if module else [str(tool)]
+    command = [sys.executable, "-B", *program, *arguments, "JSON=1"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
                           env={**os.environ, **LIMITS, "CAIRN_EXERCISES": str(EXERCISES)},
                           start_new_session=True) as process:
@@ -88,8 +90,8 @@ class Grading:
         return (self.deadline - time.monotonic()) / (self.parts_left + 1)
 
     def run_stage(self, stage: str, seconds: float, *arguments: str) -> Json:
-        return run_grader("project.py", "project", f"STAGE={stage}", f"SRC={SOURCES}", f"SEED={self.seeds}", *arguments,
-                          seconds=seconds)
+        return run_grader("project.project", "project", f"STAGE={stage}", f"SRC={SOURCES}", f"SEED={self.seeds}",
+                          *arguments, seconds=seconds)
 
     def stage(self, stage: str, weights: dict[str, int]) -> list[Json]:
         """If the stage takes too long, each test runs alone, so that a slow one costs only its own points."""
@@ -107,7 +109,7 @@ class Grading:
 
     def challenge(self, name: str) -> Json:
         """The entry has `leaderboard` if its figure counts."""
-        report = run_grader("challenge.py", f"NAME={name}", f"SRC={SOURCES}", f"SEED={self.seeds}",
+        report = run_grader("project.challenge", f"NAME={name}", f"SRC={SOURCES}", f"SEED={self.seeds}",
                             seconds=self.next_seconds())
         command = f"make challenge NAME={name}"
         failures = [describe_test(test, command) for test in report.get("tests", []) if not test["passed"]]

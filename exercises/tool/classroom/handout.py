@@ -15,11 +15,11 @@ from project.project_options import Options
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
-COPIED = ["LICENSE", ".vscode/settings.json", "lib/*.[ch]",
-          "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/src/extras/*.[ch]",
-          f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
+COPIED = ["LICENSE", ".vscode/settings.json", "lib/*/*.[ch]",
+          "chapters/06-simulation/src/**/*.[ch]",
+          f"{TOOL}/run.py", f"{TOOL}/films/*.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
-              "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
+              "flags.mk", "grader/**/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
               "DEBUGGING.md", "films/1-warmup.svg", "films/1-hunt.svg",
               "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
 # What pages say about the solutions. A longer passage is marked in its page.
@@ -60,11 +60,13 @@ After the first run, clangd and VS Code's C/C++ extension find `build/compile_co
 
 def add_module(files: Files, name: str) -> None:
     """Adds a module of the tool, and those that it imports when it is loaded."""
-    path = TOOL / f"{name}.py"
+    path = TOOL / f"{name.replace('.', '/')}.py"
     if path.exists() and str(path) not in files:
         files[str(path)] = path.read_text("utf-8")
-        for imported in re.findall(r"^(?:from|import) (\w+)", files[str(path)], re.M):
-            add_module(files, imported)
+        add_module(files, f"{name.partition('.')[0]}.__init__")
+        for source, names in re.findall(r"^from (\S+) import (.*)", files[str(path)], re.M):
+            for imported in [source] if "." in source else [f"{source}.{each}" for each in names.split(", ")]:
+                add_module(files, imported)
 
 
 def page_for_students(path: str, files: Files) -> str:
@@ -83,7 +85,7 @@ def handout_files() -> Files:
             files[path] = page_for_students(path, files)
         elif path.endswith(".txt"):
             files[path] = MISTAKE_EDITS.sub("", files[path])
-    for name in ("__main__", "project", "project_film", "challenge", "progress"):
+    for name in ("__main__", "project.project", "project.project_film", "project.challenge", "grading.progress"):
         add_module(files, name)
     return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
             ".gitattributes": Path(".gitattributes").read_text(),

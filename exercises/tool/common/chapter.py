@@ -7,7 +7,7 @@ import sys
 
 from common import cfile, layout, numbering, source_file
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 MAKE = os.environ.get("MAKE", "make")
 DEBUGGER = "lldb" if sys.platform == "darwin" else "gdb"
 DEBUG_COMMAND = "lldb --" if DEBUGGER == "lldb" else "gdb --args"
@@ -60,7 +60,7 @@ def with_holes():
 
 def with_patches():
     """Those with an exercise, and those that have only mutants."""
-    return [name for name in [*names(), "final"] if name in with_holes() or glob.glob(f"exercises/{name}/*/*.patch")]
+    return [name for name in [*names(), "final"] if name in with_holes() or glob.glob(f"tests/{name}/*/*.patch")]
 
 
 def named(wanted, among=names):

@@ -10,6 +10,9 @@ import glob
 import os
 
 SOURCE_SUFFIXES = (".c", ".h", ".proto")
+TEST_GROUPS = ("tests/course", "tests/database", "tests/support")
+SIMULATED_TESTS = "tests/database/sim"
+GRADER = "exercises/project/grader"
 
 
 def layers() -> list[str]:
@@ -20,18 +23,25 @@ def layers() -> list[str]:
 def layer_of(path: str) -> str:
     """The layer that contains a file. For a file outside all layers, such as a test, its directory.
 
-    The folders of tests/database/sim count as one."""
+    The folders of the simulated clusters' tests count as one, and so do those of the project's grader."""
     parts = path.split("/")
-    if parts[0] == "chapters" or parts[:2] == ["tests", "sim"]:
+    if parts[0] == "chapters":
         return "/".join(parts[:2])
+    if "/".join(parts[:3]) in (SIMULATED_TESTS, GRADER):
+        return "/".join(parts[:3])
     return parts[0] if parts[0] in ("lib", "final") else os.path.dirname(path)
 
 
+def test_folder(name: str) -> str:
+    """The path of a folder of tests, such as 04-raft/reference or sim. The names of programs leave out its group."""
+    return next((path for group in TEST_GROUPS if os.path.isdir(path := f"{group}/{name}")), f"tests/{name}")
+
+
 def suite_source(program: str) -> str:
-    """The source of a suite such as tests/01-wal/test_wal. Those of tests/database/sim are in folders by subject."""
-    folder, name = os.path.split(program)
-    by_subject = glob.glob(f"{folder}/*/{name}.c") if folder == "tests/database/sim" else []
-    return by_subject[0] if by_subject else f"{program}.c"
+    """The source of a suite such as tests/01-wal/test_wal. Those of `sim` are in folders by subject."""
+    folder, name = os.path.split(program.removeprefix("tests/"))
+    by_subject = glob.glob(f"{SIMULATED_TESTS}/*/{name}.c") if folder == "sim" else []
+    return by_subject[0] if by_subject else f"{test_folder(folder)}/{name}.c"
 
 
 def sources(layer: str, suffixes: tuple[str, ...] = SOURCE_SUFFIXES) -> list[str]:

@@ -1,7 +1,8 @@
 """The lessons of a chapter, from the names of their pages.
 
-chapters/04-raft/lessons/2-replication.md is lesson 4.2. Its *name*, `replication`, identifies it in `holes`, in TODO and TEST,
-and in a learner's marks, so renumbering a lesson only renames its page. Optional lessons have letters, as in 4.a.
+chapters/04-raft/lessons/2-replication.md is lesson 4.2. Its *name*, `replication`, identifies it in `holes`, in TODO
+and TEST, and in a learner's marks, so renumbering a lesson only renames its page. Optional lessons have letters, as in
+4.a.
 """
 from __future__ import annotations
 
@@ -41,7 +42,7 @@ def lesson_at(chapter: str, page: str) -> Lesson | None:
 
 def lessons_in(chapter: str) -> list[Lesson]:
     """In order. `chapter` is a folder's name, or "final"."""
-    folder = f"chapters/{chapter}"
+    folder = f"chapters/{chapter}/lessons"
     pages = [f"{folder}/{name}" for name in os.listdir(folder)] if os.path.isdir(folder) else []
     found = (lesson_at(chapter, page) for page in ([FINAL_LESSON] if chapter == "final" else pages))
     return sorted(lesson for lesson in found if lesson)

@@ -17,7 +17,8 @@ from common.chapter import BUILD, read
 from pages.pages import tracked_files
 
 # What every check rests on. Of the files at the top, make reads some unasked, and so do gdb and git.
-COMMON = re.compile(r"[^/]+$|(tests|exercises)/[^/]+\.mk$|tests/support/python$|tests/support/cairntest/check\.py|lib/|exercises/tool/|exercises/[^/]+/holes|tests/support/harness/|tests/support/deps")
+COMMON = re.compile(r"[^/]+$|(tests/support|exercises)/[^/]+\.mk$|lib/|exercises/tool/|exercises/[^/]+/holes"
+                    r"|tests/support/(python$|cairntest/check\.py|harness/|deps)")
 PAPER = "exercises/exam/README.md"  # a page that a program reads
 BEGAN = time.time()  # before anything is built, or waited for
 WITHDRAWN = "withdrawn "
@@ -64,10 +65,10 @@ def files_named(typed):
 
 
 class Verdicts:
-    """Those of the script tests/NAME/run. Unless it is `trusting`, none of them counts."""
+    """Those of the script tests/course/NAME/run. Unless it is `trusting`, none of them counts."""
 
     def __init__(self, name, trusting):
-        self.script, self.notes = f"tests/{name}/run", f"{BUILD}/exercise/{name}.verdicts"
+        self.script, self.notes = f"tests/course/{name}/run", f"{BUILD}/exercise/{name}.verdicts"
         lines = read(self.notes).splitlines() if trusting and os.path.exists(self.notes) else []
         self.known, self.lock = set(), threading.Lock()
         for line in lines:

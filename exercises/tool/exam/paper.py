@@ -5,7 +5,6 @@ file of some chapter; an item "- `name`, `name`: contract" asks for functions of
 function that only they need goes altogether, unless the text under the file's title names it, which makes it a given one.
 A paragraph "If you began with release ..." lists a part's files in earlier releases.
 """
-import glob
 import os
 import re
 import textwrap
@@ -106,7 +105,7 @@ class Part:
     def gaps(self):
         """Where the contracts cannot be enough. The reference may use only what a candidate is told of, and each field
         that it sets has to be named: other code relies on it, and no signature shows that."""
-        readable = [*glob.glob("lib/*.h"), *(path_of(name) for name in self.headers)]
+        readable = [*layout.sources("lib", (".h",)), *(path_of(name) for name in self.headers)]
         declared = {word for path in readable for word in WORD.findall(cfile.blank_noise(read(path)) + " ".join(re.findall(r"#define (\w+)", read(path))))}
         ours = {word for path in layout.sources("chapters", (".h",)) for word in re.findall(r"(\w+)\(", cfile.blank_noise(read(path)))}
         for file in self.files:
@@ -140,7 +139,7 @@ def complaints():
             yield f"part {part.number} asks for {part.lines()} lines, at most {LINES_MAX}"
         yield from (f"there is no tests/{suite}.c" for suite in part.suites if not os.path.exists(f"tests/{suite}.c"))
         yield from part.gaps()
-        known = set(WORD.findall(" ".join(read(path) for path in [*glob.glob("lib/*.h"), *layout.sources("chapters", (".h", ".proto"))])))
+        known = set(WORD.findall(" ".join(read(path) for path in [*layout.sources("lib", (".h",)), *layout.sources("chapters", (".h", ".proto"))])))
         for file in part.files:
             for name in sorted(set(WORD.findall(" ".join(quoted(file.text)))) - known - set(WORD.findall(read(file.path)))):
                 yield f"the contracts of {file.name} name {name}, which is neither there nor in a header"

@@ -38,7 +38,7 @@ def introduction(chapter: str, mutant: str) -> str:
     found = load(chapter, mutant)
     if "title" in found.end:  # a scripted run
         return f"**A film: {found.title[0].lower()}{found.title[1:]}.** {found.end['promise']}".strip()
-    bug = read(f"{ROOT}/exercises/{chapter}/mutants/{mutant}.patch").partition("\n")[0]
+    bug = read(f"{ROOT}/tests/{chapter}/mutants/{mutant}.patch").partition("\n")[0]
     return f"**A film of a bug.** The grader found this failure in a solution that {bug[0].lower()}{bug[1:]}"
 
 

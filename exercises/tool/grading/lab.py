@@ -42,7 +42,7 @@ class LabTest(grading.Test):
 def check_includes(lab: Lab) -> None:
     allowed = INCLUDE.findall(lab.stubs())
     for name in INCLUDE.findall(read(lab.path)):
-        if name not in allowed and name not in os.listdir("lib"):
+        if name not in allowed and name not in map(os.path.basename, layout.sources("lib")):
             raise Trouble(f"{lab.path} includes {name}. A lab is one file, which may include the C library, "
                           f"the headers in lib/, and {', '.join(allowed)}.")
 

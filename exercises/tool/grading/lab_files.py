@@ -26,7 +26,7 @@ class Lab(NamedTuple):
 
     @property
     def page(self) -> str:
-        return f"chapters/{self.chapter}/lab.md"
+        return f"chapters/{self.chapter}/lessons/lab.md"
 
     @property
     def path(self) -> str:

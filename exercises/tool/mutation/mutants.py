@@ -70,9 +70,9 @@ class Patch:
     def witnesses(self, test):
         """The suite that holds the test, and the helpers beside it. A test that a macro made for several engines is
         found without its first word; if that is nowhere either, any suite may hold it."""
-        folders = sorted({os.path.dirname(suite) for suite in self.suites})
-        folders += ["sim/*"] * ("sim" in folders)
-        files = [path for folder in folders for path in sorted(glob.glob(f"tests/{folder}/*.[ch]"))]
+        folders = sorted({layout.test_folder(os.path.dirname(suite)) for suite in self.suites})
+        folders += [f"{layout.SIMULATED_TESTS}/*"] * (layout.SIMULATED_TESTS in folders)
+        files = [path for folder in folders for path in sorted(glob.glob(f"{folder}/*.[ch]"))]
         names = {test.replace(" ", "_"), "_".join(test.split()[1:])} - {""}
         holders = [path for path in files if any(name in read(path) for name in names)]
         return [path for path in files if not holders or path in holders or not os.path.basename(path).startswith("test_")]
@@ -156,7 +156,7 @@ class Patch:
 
 def patches_of(chapter):
     return [Patch(chapter, path) for kind in ("mutants", "alternates")
-            for path in sorted(glob.glob(f"{chapter.exercise}/{kind}/*.patch"))]
+            for path in sorted(glob.glob(f"tests/{chapter.name}/{kind}/*.patch"))]
 
 
 def known_verdicts():

@@ -224,7 +224,7 @@ def block_opening(page, _):
     layer = subject_of_chapter(number).chapters.get(number)
     if not layer:
         raise Trouble("add the chapter to SUBJECTS in exercises/tool/pages/course_map.py, and run `make diagrams`")
-    lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/stack-{number}.svg)"]
+    lines = [f"![The layers so far. This chapter adds: {layer}](../../diagrams/{page.chapter}/stack-{number}.svg)"]
     if route.is_optional(page.path):
         following = link_to(Page(route.next_required(page.path)), page)
         lines += ["", f"    make run CH={number}    # the database so far",

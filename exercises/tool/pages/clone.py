@@ -124,7 +124,7 @@ def run_page(path, text, files, may_share=False):
     with SHARING:
         base = shared_clone(tuple(files)) if may_share and namespaces() else ""
     scratch = make_layer(base) if base else make_clone(files, suites=RUNS_SUITES.search(text) is not None)
-    command = [sys.executable, "-B", os.path.abspath(__file__), path, f"{scratch}/cairn"]
+    command = [sys.executable, "-B", f"{ROOT}/exercises/tool/run.py", "pages.clone", path, f"{scratch}/cairn"]
     start = time.monotonic()
     lock = None
     try:

@@ -1,6 +1,6 @@
-"""`make new-chapter CH=90 NAME=tally`: a chapter to begin from. A header, a module, a node, a suite, an
-exercise of two steps with hints, a mutant and an alternate, an overview and two lessons whose sections
-wait for their text. It builds and its tests pass; what it is about is replaced bit by bit
+"""`make new-chapter CH=90 NAME=tally`: a chapter to begin from. A header, a module, a prompt, a node, a suite, an
+exercise of two steps with hints, a mutant and an alternate, an overview, a reference page and two lessons whose
+sections wait for their text. It builds and its tests pass; what it is about is replaced bit by bit
 (exercises/AUTHORING.md)."""
 import re
 import shutil
@@ -63,33 +63,51 @@ enum status {name}_take(struct {name} *{name}, uint64_t amount, struct error *er
     return STATUS_OK;
 }}
 ''',
-    "chapters/{chapter}/node.c": '''/* node.c - chapter {number}'s node: a number a line is taken in, a negative one given out. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+    "chapters/{chapter}/demo/{name}_prompt.h": '''/* {name}_prompt.h - the lessons' prompt. Like all of demo/, it is not linked into cairnd. */
+#ifndef CAIRN_{NAME}_PROMPT_H
+#define CAIRN_{NAME}_PROMPT_H
 
 #include "{name}.h"
+
+/* Takes in the number on this line, or gives it out if it is negative. Prints the sum, or the error. */
+void {name}_prompt_line(struct {name} *{name}, const char *line);
+
+#endif
+''',
+    "chapters/{chapter}/demo/{name}_prompt.c": '''/* {name}_prompt.c - turns a line of text into a call, and its result into text. */
+#include "{name}_prompt.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+void {name}_prompt_line(struct {name} *{name}, const char *line) {{
+    struct error error;
+    long long number = strtoll(line, NULL, 10);
+    enum status status = number >= 0 ? {name}_add({name}, (uint64_t)number, &error)
+                                     : {name}_take({name}, 0 - (uint64_t)number, &error);
+    if (status == STATUS_OK)
+        printf("%llu\\n", (unsigned long long){name}->sum);
+    else
+        printf("%s: %s\\n", status_name(status), error.message);
+}}
+''',
+    "chapters/{chapter}/node.c": '''/* node.c - chapter {number}'s node: a number a line is taken in, a negative one given out. */
+#include <stdio.h>
+#include <string.h>
+
+#include "{name}_prompt.h"
 
 enum {{ LIMIT = 100 }};
 
 int main(int argc, char **argv) {{
     struct {name} {name};
-    struct error error;
     char line[64];
     if (argc > 1) {{
         fputs("usage: node, with numbers on its input\\n", strcmp(argv[1], "--help") ? stderr : stdout);
         return strcmp(argv[1], "--help") ? 2 : 0;
     }}
     {name}_init(&{name}, LIMIT);
-    while (fgets(line, sizeof(line), stdin) != NULL) {{
-        long long number = strtoll(line, NULL, 10);
-        enum status status = number >= 0 ? {name}_add(&{name}, (uint64_t)number, &error)
-                                         : {name}_take(&{name}, 0 - (uint64_t)number, &error);
-        if (status == STATUS_OK)
-            printf("%llu\\n", (unsigned long long){name}.sum);
-        else
-            printf("%s: %s\\n", status_name(status), error.message);
-    }}
+    while (fgets(line, sizeof(line), stdin) != NULL) {name}_prompt_line(&{name}, line);
     return 0;
 }}
 ''',
@@ -218,7 +236,7 @@ Compare the amount with the sum first. A sum without a sign that falls below zer
 
 </details>
 ''',
-    "exercises/{chapter}/mutants/01-limit-not-checked.patch": '''Takes in whatever comes.
+    "tests/{chapter}/mutants/01-limit-not-checked.patch": '''Takes in whatever comes.
 Lost: the limit, and with it the memory that it guards.
 
 --- a/chapters/{chapter}/src/{name}.c
@@ -228,7 +246,7 @@ Lost: the limit, and with it the memory that it guards.
 -    if (amount > {name}->limit - {name}->sum)
 +    if (amount > {name}->limit - {name}->sum && {name}->limit == 0)
 ''',
-    "exercises/{chapter}/alternates/01-compares-the-other-way-round.patch": '''Asks whether the rest is smaller, instead of whether the amount is larger.
+    "tests/{chapter}/alternates/01-compares-the-other-way-round.patch": '''Asks whether the rest is smaller, instead of whether the amount is larger.
 Right: the two say the same.
 
 --- a/chapters/{chapter}/src/{name}.c
@@ -250,8 +268,15 @@ What this layer adds to those below, in a paragraph.
 <!-- table: sources -->
 <!-- end -->
 
+<!-- folder demo/: the lessons' prompt -->
 <!-- table: reading -->
 <!-- end -->
+
+The [reference page](reference.md) describes the node.
+''',
+    "chapters/{chapter}/reference.md": '''# Chapter {number}: reference
+
+Details of [chapter {number}](README.md), for looking up a command or working on the code.
 
 ## The node
 
@@ -290,9 +315,9 @@ $ echo 5 | build/{chapter}/node
 
 ## The idea
 
-![Numbers come in below a limit and go out again](../../../diagrams/{name}.svg)
+![Numbers come in below a limit and go out again](../../../diagrams/{chapter}/{name}.svg)
 
-**Standard terms** ([glossary](../glossary.md#textbook-terms)). Refusing work beyond a limit is
+**Standard terms** ([glossary](../../glossary.md#textbook-terms)). Refusing work beyond a limit is
 *admission control*.
 
 **Invariants**
@@ -381,9 +406,9 @@ def create(number, name):
     words = {"chapter": f"{number}-{name}", "number": number, "prefix": int(number), "name": name, "NAME": name.upper()}
     files = {path.format(**words): text.format(**words) for path, text in TEMPLATES.items()}
     for step, title, function in ((1, "Taking in", "add"), (2, "Giving out", "take")):
-        files[f"chapters/{number}-{name}/{step}-{title.lower().replace(' ', '-')}.md"] = \
+        files[f"chapters/{number}-{name}/lessons/{step}-{title.lower().replace(' ', '-')}.md"] = \
             LESSON.format(step=step, title=title, function=f"{name}_{function}", **words)
-    files[f"diagrams/sources/{name}.dot"] = DIAGRAM.format()
+    files[f"diagrams/{number}-{name}/{name}.dot"] = DIAGRAM.format()
     for path, text in sorted(files.items()):
         write(path, text)
         print(f"  {path}")

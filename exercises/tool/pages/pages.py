@@ -8,7 +8,7 @@ import os
 import re
 import subprocess
 
-from common.chapter import read, source_of
+from common.chapter import read
 from common.numbering import FINAL_LESSON, lesson_at, lessons_in
 
 FENCE = re.compile(r"^( {0,3})(`{3,})([^`]*)$")
@@ -17,8 +17,8 @@ BLOCK_OPEN = re.compile(r"^<!-- *table: *(\w+) *(.*?) *-->$")
 BLOCK_CLOSE = re.compile(r"^<!-- *end *-->$")
 SETUP = re.compile(r"^<!-- *setup *-->\n\n((?:    .*\n)+)", re.M)
 HEADING = re.compile(r"^(#{1,6}) +(.*?) *#* *$")
-LESSON_FILE = re.compile(r"chapters/[0-9][0-9]-[^/]+/[^/]+")
-SOLUTION_FILE = re.compile(r"(?:chapters/[0-9][0-9]-[^/]+|final)/solutions/[^/]+")
+LESSON_FILE = re.compile(r"chapters/[0-9][0-9]-[^/]+/lessons/[^/]+")
+SOLUTION_FILE = re.compile(r"(?:chapters/[0-9][0-9]-[^/]+/lessons|final)/solutions/[^/]+")
 
 
 class Complaint:
@@ -184,7 +184,8 @@ def reading_page(chapter):
 
 def solutions_of(chapter):
     """Its pages that walk through the reference, a step each."""
-    pages = map(Page, sorted(glob.glob(f"{source_of(chapter)}/solutions/*.md")))
+    folder = "final" if chapter == "final" else f"chapters/{chapter}/lessons"
+    pages = map(Page, sorted(glob.glob(f"{folder}/solutions/*.md")))
     return [page for page in pages if page.solution]
 
 

@@ -4,7 +4,9 @@ The core of a chapter is the files that its lessons quote, and the header of eac
 only the plain modules are part of the core. An argument such as `replica.c:applying` adds any other file to a lesson.
 The remaining files are listed by folder, as not taught. The same page describes each such folder in a comment:
 
-    <!-- folder extras/: the row cache and the pushdown hooks -->
+    <!-- folder src/extras/: the row cache and the pushdown hooks -->
+
+A description of a component, such as src/planner/, covers the folders below it that have none of their own.
 """
 from __future__ import annotations
 
@@ -52,8 +54,13 @@ def lesson_lines(root: str, core: dict[str, Lesson]) -> list[str]:
 
 def folder_lines(root: str, core: dict[str, Lesson]) -> list[str]:
     descriptions = dict(DESCRIPTION.findall(read(reading_page(os.path.basename(root)))))
-    taught = {os.path.relpath(os.path.dirname(path), root) for path in core}
-    others = {os.path.relpath(os.path.dirname(path), root) for path in layout.sources(root) if path not in core} - {"."}
+
+    def folder_of(path: str) -> str:
+        own = os.path.relpath(os.path.dirname(path), root)
+        return own if own in descriptions else "/".join(own.split("/")[:2])
+
+    taught = set(map(folder_of, core))
+    others = {folder_of(path) for path in layout.sources(root) if path not in core} - {"."}
     for folder in sorted(others ^ set(descriptions)):
         raise Trouble(f"add a line <!-- folder {folder}/: what its other files do -->" if folder in others else
                       f"{folder}/ has no file outside the reading list: remove its <!-- folder --> line")

@@ -1,6 +1,6 @@
 """What a page has to be like: a lesson's sections and limits, and which fences any page may hold.
 
-The walk through the reference stands on a page of its own, chapters/NN-name/solutions/K-name.md, to which the lesson
+The walk through the reference stands on a page of its own, chapters/NN-name/lessons/solutions/K-name.md, to which the lesson
 links; or in the lesson's own section "One way to write it".
 """
 import functools

@@ -40,7 +40,7 @@ def solve(chapter: Chapter, steps: list[str]) -> None:
 
 def plant(mutant: str) -> None:
     """The mutant must patch one file."""
-    patches = glob.glob(f"exercises/*/mutants/{mutant}.patch")
+    patches = glob.glob(f"tests/*/mutants/{mutant}.patch")
     if len(patches) != 1:
         raise Trouble(f"{len(patches)} mutants are named {mutant}")
     with open(patches[0], encoding="utf-8") as patch:

@@ -149,7 +149,7 @@ class Run:
                 step.seconds = time.monotonic() - start
 
     def prepare_learner(self, part):
-        command = [sys.executable, "-B", "exercises/tool/pages/solved.py", self.page.path, part.learner["solved"],
+        command = [sys.executable, "-B", "exercises/tool/run.py", "pages.solved", self.page.path, part.learner["solved"],
                    part.learner.get("bug", "")]
         done = subprocess.run([*self.launcher, *command], cwd=self.directory, env=self.environment, text=True,
                               capture_output=True, check=False)

@@ -181,7 +181,7 @@ def folder_of(program: Path) -> Path:
 
 def lib_objects(support: list[str]) -> dict[str, str]:
     """The object file of each module of lib/."""
-    return {Path(word).stem: word for word in support if word.endswith(".o") and Path(word).parent.name == "lib"}
+    return {Path(word).stem: word for word in support if Path(word).match("obj/lib/*/*.o")}
 
 
 def track_memory(combined: str, support: list[str], lib: dict[str, str]) -> list[str]:

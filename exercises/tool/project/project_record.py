@@ -30,8 +30,8 @@ from project.project_build import compile_files, files_in, folder_of, lib_object
 from project.project_limits import run_limited
 
 SIMULATOR = "chapters/06-simulation/src"
-PROBED = ("lib/coroutines/co.c", "lib/env/env.c", "lib/env/env_stream.c", "lib/env/env_timer.c", f"{SIMULATOR}/env_sim_net.c",
-          f"{SIMULATOR}/env_sim_work.c")
+PROBED = ("lib/coroutines/co.c", "lib/env/env.c", "lib/env/env_stream.c", "lib/env/env_timer.c",
+          f"{SIMULATOR}/env_sim_net.c", f"{SIMULATOR}/env_sim_work.c")
 REPLAY_CPU_LIMIT_S = 60
 WINDOWS_MAX = 64  # as in recorder.c
 FOREVER_US = 10**15

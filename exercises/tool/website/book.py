@@ -1,6 +1,6 @@
 """`make site`: the lessons, exercises and diagrams as a book, built by mkdocs and served on this machine.
 
-    python3 exercises/tool/website/book.py [--port=8000] [--no-serve] [--live] [--repo-url=URL]
+    python3 exercises/tool/run.py website.book [--port=8000] [--no-serve] [--live] [--repo-url=URL]
 
 build/site-src is assembled from the tree (book_page.py), build/site is what mkdocs makes of it, with a search
 index (book_search.py) and a page for each source file (book_sources.py). book_check.py checks its links and anchors.
@@ -24,18 +24,18 @@ from pages.links import slug
 from pages.pages import Page
 from website import book_check, book_nav, book_page, book_place, book_search, book_snippets, book_sources, recording
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 BUILD = os.path.join(ROOT, "build")
-THEME = os.path.join(ROOT, "exercises", "tool", "site")
+THEME = os.path.join(ROOT, "exercises", "tool", "website", "theme")
 LIVE = os.path.join(ROOT, "final", "live")
-DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "dashboard", "embed")
+DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "src", "dashboard", "embed")
 CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
 PICTURES = (".svg", ".png")
 WALKTHROUGH = "exercises/project/walkthrough/"
 TESTS_BLOCK = "<!-- table: tests -->"
-COVER = {"cover": True, "hide": ["navigation", "toc"]}  # see site/main.html
+COVER = {"cover": True, "hide": ["navigation", "toc"]}  # see theme/main.html
 
 CONFIG = """\
 site_name: Cairn
@@ -120,7 +120,7 @@ def footer_title(page):
 
 
 def footer_links(page):
-    """Front matter that makes the footer's Previous and Next agree with the page's own "Next"; see site/main.html."""
+    """Front matter that makes the footer's Previous and Next agree with the page's own "Next"; see theme/main.html."""
     if page == "README.md":
         targets = {"next_page": route.FIRST_PAGE}
     elif page in route.stops():
@@ -135,7 +135,7 @@ def footer_links(page):
 
 
 def settings_of(page):
-    """Only a page that one works through becomes the reader's place (site/book.js); one for looking things up does not."""
+    """Only a page that one works through becomes the reader's place (theme/book.js); one for looking things up does not."""
     return {**footer_links(page), "is_place": page in route.stops() or page.startswith(book_nav.PROJECT)}
 
 
@@ -158,11 +158,18 @@ def front_matter(settings):
 def written_pages():
     """What people read, from the root; neither what tests are made of nor what a learner keeps."""
     found = []
-    for pattern in ("README.md", "chapters/*/*.md", "chapters/*/solutions/*.md", "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
+    for pattern in ("README.md", "chapters/*/*.md", "chapters/*/lessons/*.md", "chapters/*/lessons/solutions/*.md",
+                    "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
                     "exercises/project/*/*.md", "exercises/project/challenges/*/*.md",
                     "chapters/*.md"):
         found += [os.path.relpath(path, ROOT) for path in glob.glob(os.path.join(ROOT, pattern))]
     return sorted(page for page in found if not re.match(r"exercises/project/(src|saved)/", page))
+
+
+def diagrams():
+    """The paths of the pictures, from diagrams/."""
+    folder = Path(ROOT, "diagrams")
+    return sorted(str(path.relative_to(folder)) for path in folder.glob("*/*") if path.suffix in PICTURES)
 
 
 class Book:
@@ -218,7 +225,7 @@ class Book:
         """The page of the file of that name: the folder's own, or else the only one there is. None: there is none.
         On a page that sets a task, a file with holes is shown without their solutions."""
         found = self.sources.get(name, [])
-        found = [path for path in found if layout.layer_of(path) == os.path.dirname(page)] or found
+        found = [path for path in found if layout.layer_of(path) == os.path.dirname(page).removesuffix("/lessons")] or found
         if len(found) != 1:
             return None
         sets_task = page in route.stops() or page.startswith("exercises/") or page.endswith("/lab.md")
@@ -230,7 +237,7 @@ class Book:
             self.made[name] = None  # a file in it may link back
             links = []
             for file in sorted(os.listdir(os.path.join(ROOT, path))):
-                if os.path.isfile(os.path.join(ROOT, path, file)) and not file.startswith("."):
+                if not file.startswith("."):
                     goal = self.page_for(os.path.join(path, file), name)
                     links.append(f"- [{file}]({os.path.relpath(goal, path)})")
             self.made[name] = f"# {path}\n\n" + "\n".join(links) + "\n"
@@ -268,8 +275,8 @@ class Book:
     def gallery(self):
         """All diagrams on a page."""
         lines = ["# Pictures", "", "`make diagrams` draws them: from Graphviz sources, from the code, from a store.", ""]
-        for name in sorted(os.listdir(os.path.join(ROOT, "diagrams"))):
-            if name.endswith(".svg") and not name.startswith("stack-"):
+        for name in diagrams():
+            if name.endswith(".svg") and "/stack-" not in name:
                 found = re.search(r"<title>(.*?)</title>", read(f"diagrams/{name}"), re.S)
                 title = found.group(1) if found else name
                 lines += [f"## {title}", "", f"![{title}]({name})", ""]
@@ -295,9 +302,9 @@ class Book:
         for path in self.linked_sources:
             self.write(path + ".html", "")
         self.write(book_sources.FRAME + ".md", book_sources.FRAME_TEXT)
-        for name in os.listdir(os.path.join(ROOT, "diagrams")):
-            if name.endswith(PICTURES):
-                shutil.copy(os.path.join(ROOT, "diagrams", name), os.path.join(self.docs, "diagrams"))
+        for name in diagrams():
+            os.makedirs(Path(self.docs, "diagrams", name).parent, exist_ok=True)
+            shutil.copy(Path(ROOT, "diagrams", name), Path(self.docs, "diagrams", name))
         self.assets()
 
     def assets(self):

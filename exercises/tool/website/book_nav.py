@@ -72,11 +72,12 @@ class Navigation:
 
     def chapter(self, name: str) -> Entry:
         overview = self.take(f"chapters/{name}/README.md")
-        entries: list[Entry] = [*overview, *map(self.lesson, self.take(rf"chapters/{name}/\w-[^/]*")),
+        entries: list[Entry] = [*overview, *map(self.lesson, self.take(rf"chapters/{name}/lessons/\w-[^/]*")),
+                                *self.titled(f"chapters/{name}/lessons/[^/]*"),
                                 *self.titled(f"chapters/{name}/[^/]*"),
                                 *self.titled(f"exercises/{name}/README.md", "Exercise"),
                                 *self.titled(f"exercises/{name}/hints.md", "Hints")]
-        if solutions := self.titled(f"chapters/{name}/solutions/.*"):
+        if solutions := self.titled(f"chapters/{name}/lessons/solutions/.*"):
             entries.append({"Solutions": solutions})
         title = chapter_title(self.title_of(overview[0])) if overview else name
         return {title + ("" if name[:2] in ROUTE else OPTIONAL): entries}

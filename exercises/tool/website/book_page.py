@@ -242,7 +242,7 @@ class Page:
     def film(self, match):
         """The film's page, in a frame, takes the place of its list of events."""
         folder, name = os.path.dirname(self.path), f"film-{match[1]}.html"
-        self.book.made[f"{folder}/{name}"] = lesson_films.framed_page(os.path.basename(folder), match[1])
+        self.book.made[f"{folder}/{name}"] = lesson_films.framed_page(folder.split("/")[1], match[1])
         return f'{match[2]}\n\n```rendered\n<div class="film"><iframe src="{name}" title="A film" loading="lazy"></iframe></div>\n```'
 
     def run(self, match):

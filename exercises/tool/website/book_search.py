@@ -1,4 +1,4 @@
-"""The site's search index: the text of each page by section, which site/search.js scans in the browser.
+"""The site's search index: the text of each page by section, which theme/search.js scans in the browser.
 
 The index is a script, because a page that is opened as a file may not fetch anything.
 """
@@ -17,7 +17,7 @@ ASIDE = re.compile(r"<pre\b.*?</pre>|<details\b.*?(?:</details>|\Z)", re.S)  # a
 IDENTIFIER = re.compile(r"--[\w-]+|\w+_\w+|[0-9A-Z]{5}")  # a flag, a setting or function, or a SQLSTATE
 GLOSSARY = "chapters/glossary.md"
 KINDS = {"solution": r"/solutions/|/mistakes/|/(hints|mistakes|solution)\.md$", "history": r"/changelog\.md$",
-         "lesson": r"^chapters/[^/]+/\w-|/walkthrough/\d", "manual": r"^final/docs/"}
+         "lesson": r"^chapters/[^/]+/lessons/\w-|/walkthrough/\d", "manual": r"^final/docs/"}
 
 
 def address_of(page: str) -> str:

@@ -1,9 +1,10 @@
 /* protobuf_c.c - the part of protobuf-c's runtime that our messages need: sizes, packing and
  * unpacking by the descriptors that protoc-c generates.
  *
- * For the page, where the system's library cannot be linked; tests/course/live holds it to what that
- * library does. Only what the .proto files of the tree use: proto3, no oneofs, and of the scalars
- * enums, bool, uint32, sint32, int64, uint64 and fixed64. Unknown fields are skipped, not kept.
+ * For the page, where the system's library cannot be linked; tests/course/live holds it to what
+ * that library does. Only what the .proto files of the tree use: proto3, no oneofs, and of the
+ * scalars enums, bool, uint32, sint32, int64, uint64 and fixed64. Unknown fields are skipped, not
+ * kept.
  *
  * The format: https://protobuf.dev/programming-guides/encoding */
 #include <assert.h>

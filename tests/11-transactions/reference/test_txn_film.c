@@ -1,6 +1,6 @@
 /* A transfer over two ranges, in which one reply is lost. With CAIRN_FILM=folder, each test leaves
- * its messages there as a film (exercises/tool/films/film.py), before it checks the outcome. The lessons
- * on two-phase commit and its recovery show them. */
+ * its messages there as a film (exercises/tool/films/film.py), before it checks the outcome. The
+ * lessons on two-phase commit and its recovery show them. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* test_sql_broadcast.c - joins with a small table that run at the ranges. tests/database/sql/reports.py
- * compares random ones with PostgreSQL. */
+/* test_sql_broadcast.c - joins with a small table that run at the ranges.
+ * tests/database/sql/reports.py compares random ones with PostgreSQL. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,5 @@
-/* test_sql_history.c - AS OF SYSTEM TIME on one node. Garbage collection is tested in tests/database/sim. */
+/* test_sql_history.c - AS OF SYSTEM TIME on one node. Garbage collection is tested in
+ * tests/database/sim. */
 #include "harness.h"
 #include "session_fixture.h"
 

@@ -1,6 +1,6 @@
 /* test_sql_plan_shapes.c - how many requests and rows a query takes.
- * plan_shapes.sql and plan_rules.sql in tests/database/sql/scripts/queries compare the answers of such
- * queries with PostgreSQL's. */
+ * plan_shapes.sql and plan_rules.sql in tests/database/sql/scripts/queries compare the answers of
+ * such queries with PostgreSQL's. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,5 +1,6 @@
 /* test_sql_prefetch.c - LATERAL queries take few requests, and conflict only over what they use.
- * lateral_prefetched.sql in tests/database/sql/scripts/queries compares their answers with PostgreSQL's. */
+ * lateral_prefetched.sql in tests/database/sql/scripts/queries compares their answers with
+ * PostgreSQL's. */
 #include "feature_level.h"
 #include "harness.h"
 #include "mem.h"

@@ -532,8 +532,8 @@ static unsigned play_page(const char *path, const char *opening, const char *clo
 }
 
 TEST("1", 0, cover_shows_what_it_says) {
-    assert_int_equal(
-        1, play_page("exercises/tool/website/theme/cover.html", "      <pre class=\"steps\"", "</pre>"));
+    assert_int_equal(1, play_page("exercises/tool/website/theme/cover.html",
+                                  "      <pre class=\"steps\"", "</pre>"));
 }
 
 TEST("1", 0, every_lesson_shows_what_it_says) {
@@ -541,6 +541,7 @@ TEST("1", 0, every_lesson_shows_what_it_says) {
     unsigned count = 0;
     TEST_LIMIT(120000);
     assert_int_equal(0, glob("chapters/*/*.md", 0, NULL, &pages));
+    assert_int_equal(0, glob("chapters/*/lessons/*.md", GLOB_APPEND, NULL, &pages));
     assert_int_equal(0, glob("final/*.md", GLOB_APPEND, NULL, &pages));
     for (size_t i = 0; i < pages.gl_pathc; i++)
         count += play_page(pages.gl_pathv[i], "<!-- live", "-->");

@@ -6,7 +6,7 @@ import shutil
 
 from cairntest.browser import ENTER, Browser
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 TOOLS = {"micromamba": "micromamba", "chromedriver": "chromium chromium-driver"}
 
 

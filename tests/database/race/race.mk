@@ -8,10 +8,10 @@ RACE_LIBS := -no-pie -Wl,--wrap=env_work_run $(WHOLE_LIBS)
 
 # The simulated machine stands for the kernel, so it is not instrumented. Its atomics would order a worker after the
 # loop, and hide races.
-SIMULATOR    := $(wildcard lib/env_fault*.c chapters/06-simulation/src/env_sim*.c)
+SIMULATOR    := $(wildcard lib/env/env_fault*.c chapters/06-simulation/src/env_sim*.c)
 CAMPAIGN_SRC := $(patsubst %,tests/database/race/%.c,race_campaign reached worker_threads) \
-                $(patsubst %,tests/database/sim/helpers/%.c,arrivals chaos sim_checker sim_client sim_ingest small_thresholds \
-                                                   sql_traffic)
+                $(patsubst %,tests/database/sim/helpers/%.c,arrivals chaos sim_checker sim_client sim_ingest \
+                                                            small_thresholds sql_traffic)
 CAMPAIGN_OBJ := $(call object,$(CAMPAIGN_SRC)) $(HARNESS_OBJ) $(filter-out $(call object,$(SIMULATOR)),$(PRODUCT)) \
                 $(call object,final/live/sim_cluster.c) $(SIMULATOR:%.c=$(B)/uninstrumented/%.o)
 

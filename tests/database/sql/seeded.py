@@ -1,6 +1,6 @@
 """The driver of the generators, such as histories.py, that play seeded steps on Cairn and PostgreSQL.
 
-Without options it plays a fixed sample on Cairn alone. NAME.digests holds, for each seed of the sample, a digest of
+Without options it plays a fixed sample on Cairn alone. digests/NAME.digests holds, for each seed of the sample, a digest of
 answers that equalled PostgreSQL's; --record writes it again after a change of the generator. --seed and --seeds compare
 with a running PostgreSQL, and print each difference with its seed and as few steps as still show it."""
 import argparse
@@ -89,7 +89,7 @@ def main(campaign_class, sample, nodes=1, ctype="C", locale=None):
     options = parser.parse_args()
     if options.locale == locales.ENGLISH:
         locales.generate_english()
-    path = sys.argv[0].removesuffix(".py") + ".digests"
+    path = str(Path(sys.argv[0]).parent / "digests" / f"{Path(sys.argv[0]).stem}.digests")
     live = not sample or options.record or options.seed is not None or options.seeds is not None
     with Cluster(nodes=options.nodes) as cluster, \
             Postgres("deadlock_timeout=20ms", "jit=off", ctype=ctype) if live else contextlib.nullcontext() as postgres:

@@ -20,7 +20,7 @@ from cairntest import check, pgwire
 from cairntest.ports import free_ports
 from cairntest.stir import stir
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 COMPILER = shlex.split(os.environ.get("CC") or "cc")
 BUILD = os.path.abspath(os.environ.get("BUILD", os.path.join(ROOT, "build")))
 CAIRND = os.path.join(BUILD, "cairnd")

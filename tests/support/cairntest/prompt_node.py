@@ -8,7 +8,7 @@ import tempfile
 
 from cairntest import check
 
-BUILD = os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "build"))
+BUILD = os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "..", "build"))
 STARTED = []  # the processes of the test that runs
 
 

@@ -8,7 +8,7 @@ import random
 import re
 import subprocess
 
-CAIRN = os.path.join(os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "build")), "cairn")
+CAIRN = os.path.join(os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "..", "build")), "cairn")
 NEWEST = 30  # most moves go to the youngest ranges: that is where a test is working
 
 

@@ -1,8 +1,8 @@
 /* event_log.h - records what happens in a test's fixture, for a film of the failing run.
  *
  * If $CAIRN_EVENTS names a file, the first line of that file lists the lanes, and each further line
- * is an event in the format of exercises/tool/films/film.py. Otherwise nothing is recorded. Every line is
- * written at once, so a crash loses none. Lanes count from 1. Text must need no escaping in
+ * is an event in the format of exercises/tool/films/film.py. Otherwise nothing is recorded. Every
+ * line is written at once, so a crash loses none. Lanes count from 1. Text must need no escaping in
  * JSON. */
 #ifndef CAIRN_EVENT_LOG_H
 #define CAIRN_EVENT_LOG_H

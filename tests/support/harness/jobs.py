@@ -1,4 +1,4 @@
-"""The test jobs. Each folder of tests/ declares its own in a file `jobs`, and lint fails on a script that none names.
+"""The test jobs. Each folder of tests declares its own in a file `jobs`, and lint fails on a script that none names.
 
 A line has a tier, then a script or suite of that folder, then any further words. The tier says when the job runs:
 
@@ -68,10 +68,12 @@ def declared(path: str, build: str = "build") -> Iterator[Job]:
     for tier, name, *words in filter(None, lines):
         program = f"{os.path.dirname(path)}/{name}"
         is_suite = not os.path.isfile(program)
+        if is_suite:
+            program = f"{build}/tests/{os.path.basename(os.path.dirname(path))}/{name}"
         marks = [word[1:] for word in words if word.startswith("@")]
         arguments = [f"{word[1:]}={os.environ[word[1:]]}" if word.startswith("$") else word for word in words
                      if not SETTING.match(word) and not word.startswith("@")
                      and (not word.startswith("$") or os.environ.get(word[1:]))]
         seconds, = [float(mark) for mark in marks if mark not in FLAGS] or [DEFAULT_S.get(tier, 10)]
-        yield Job(tier, " ".join([f"{build}/{program}" if is_suite else program, *arguments]), is_suite,
+        yield Job(tier, " ".join([program, *arguments]), is_suite,
                   " ".join(filter(SETTING.match, words)), tuple(mark for mark in marks if mark in FLAGS), seconds)

@@ -1,5 +1,6 @@
 /* lab_meter.c - the hooks that instrumented code calls, and the comparison of costs.
- * exercises/tool/grading/lab.py reads the lines that start with "cost:", "stopped:" and "too costly:". */
+ * exercises/tool/grading/lab.py reads the lines that start with "cost:", "stopped:" and "too
+ * costly:". */
 #include "lab_meter.h"
 
 #include <dlfcn.h>

@@ -281,10 +281,12 @@ def select(options, env, tally):
         chosen += [job._replace(command=job.program, settings="") for job in runs[:1]]
         for job in jobs:
             if job.is_suite and job.tier in ("test", "breadth"):
-                folder, pattern = os.path.split(os.path.relpath(job.program, options.build))
-                sources = glob.glob(f"{folder}/{pattern}.c")
+                programs, pattern = os.path.split(job.program)
+                folder = os.path.dirname(path)
+                below = job.program.removeprefix(f"{options.build}/tests/{os.path.basename(folder)}/")
+                sources = glob.glob(f"{folder}/{below}.c")
                 sources += glob.glob(f"{folder}/*/{pattern}.c") if folder == "tests/database/sim" else []  # by subject
-                for suite in (f"{options.build}/{folder}/{os.path.basename(source)[:-2]}" for source in sources):
+                for suite in (f"{programs}/{os.path.basename(source)[:-2]}" for source in sources):
                     suites[suite] = job._replace(command=suite, seconds=job.seconds / len(sources))
             elif job.tier in tiers and job not in runs:
                 chosen.append(job)

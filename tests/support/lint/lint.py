@@ -2,7 +2,7 @@
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
     lint.py [CHECK...]       all checks, or those named: format names layers folders references plugins jobs banned words
-                             chapters route headings headers sizes
+                             shape chapters route headings headers sizes
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
     lint.py SINCE=COMMIT     runs headers, tidy and mypy, which are slow, only on the files that have changed since
     LINT_TIDY=0              leaves out clang-tidy, which is slow
@@ -18,7 +18,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "exercises", "tool"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "..", "exercises", "tool"))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "harness"))
 
 import jobs
@@ -34,9 +34,10 @@ FUNCTION_LINES_MAX = 70
 LONG_FILES = {"log_store.c": 735, "test_raft_figure2.c": 712,
               "test_txn_prepare.c": 712, "test_pg_server.c": 749}
 # Directories whose folders are layers, top first: a folder includes only itself and those after it. "a+b" is one layer.
+# In a chapter, a component counts as one folder with those below it.
 FOLDER_ORDER = {
-    "chapters/13-queries": "demo binder+planner+explain schema parser reader".split(),
-    "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
+    "chapters/13-queries/src": "../demo binder+planner+explain schema parser reader".split(),
+    "chapters/14-sql/src": "../demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
     "final/cli": ". commands+sql+check+recover+migrate operations connection local text".split(),
 }
 # Each of these folders is one command, and so is each file of commands/. No command calls into another.
@@ -46,18 +47,23 @@ DIALS = re.compile(r"\b(rpc_context_init|env_dial|cairn_open|sql_client_connect|
 MAY_DIAL = ("final/cli/connection/", "final/cli/recover/recovery_probe.c")
 # These chapters reach those folders only through PLUGIN_API.
 PLUGINS = ("chapters/18-functions", "chapters/19-search")
-PLUGIN_HOSTS = [f"chapters/14-sql/{name}" for name in "session locks background ddl builds pg_catalog".split()]
+PLUGIN_HOSTS = [f"chapters/14-sql/src/{name}" for name in "session locks background ddl builds pg_catalog".split()]
 PLUGIN_API = "sql_plugin_api.h"
+# What a chapter's folder holds. It has no demo/ if its lessons need no code of their own.
+CHAPTER_ENTRIES = {"README.md", "lessons", "reference.md", "node.c", "src"}
+OPTIONAL_ENTRIES = {"demo", "run", "deps"}
 
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
+TEST_FOLDERS = sorted(path for place in ("tests", *layout.TEST_GROUPS) for path in glob.glob(f"{place}/*")
+                      if os.path.isdir(path) and path not in layout.TEST_GROUPS)
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
-             *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path)),
-             *sorted(glob.glob("tests/*/lab")), *sorted(path.rstrip("/") for path in glob.glob("tests/database/sim/*/"))]
+             *TEST_FOLDERS, *sorted(path for name in ("reference", "model", "lab") for path in glob.glob(f"tests/*/{name}")),
+             *sorted(path.rstrip("/") for path in glob.glob("tests/database/sim/*/"))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
-PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",
-                *PROJECT_REFERENCE]
+PROJECT_DIRS = ["exercises/project/host", *layout.folders(layout.GRADER), "exercises/project/paxos",
+                "exercises/warmup/given", *PROJECT_REFERENCE]
 SOURCES = sorted(path for d in CODE_DIRS + PROJECT_DIRS for path in glob.glob(d + "/*.[ch]"))
 ONLY = os.environ.get("LINT_FILES", "").split()
 LOOKED_AT = [path for path in SOURCES if not ONLY or path in ONLY]
@@ -170,6 +176,12 @@ def ranks(top, order):
     return {os.path.normpath(f"{top}/{name}"): place for place, names in enumerate(order) for name in names.split("+")}
 
 
+def folder_of(path):
+    """The folder of FOLDER_ORDER that a file belongs to."""
+    folder = os.path.dirname(path)
+    return "/".join(folder.split("/")[:4]) if path.startswith("chapters/") else folder
+
+
 def command_of(path):
     """The file or folder of the command that a source belongs to; None for any other source."""
     folder = os.path.dirname(path)
@@ -182,10 +194,11 @@ def check_folders():
     """The folders of the directories in FOLDER_ORDER include each other in that order only."""
     for chapter, order in FOLDER_ORDER.items():
         rank = ranks(chapter, order)
-        home = {name: folder for folder in rank for name in headers_of(folder)}
+        home = {name: folder_of(f"{d}/{name}") for d in CODE_DIRS for name in headers_of(d)
+                if folder_of(f"{d}/{name}") in rank}
         for path in LOOKED_AT:
-            folder = os.path.dirname(path)
-            if not folder.startswith(chapter + "/") and folder not in rank:
+            folder = folder_of(path)
+            if not path.startswith(chapter + "/") and folder not in rank:
                 continue
             if folder not in rank:
                 error(path, 1, f"{folder} has no place in FOLDER_ORDER of tests/support/lint/lint.py")
@@ -207,7 +220,7 @@ def check_plugins() -> None:
         foreign = {name for name in includes if not headers[name].startswith(layout.layer_of(path))}
         for number, line in enumerate(read(path).splitlines(), 1):
             reached = [name for name in include.findall(line) if name in foreign]
-            if reached and reached[0] != PLUGIN_API and os.path.dirname(headers[reached[0]]) in PLUGIN_HOSTS:
+            if reached and reached[0] != PLUGIN_API and folder_of(headers[reached[0]]) in PLUGIN_HOSTS:
                 error(path, number, f'"{reached[0]}": a plug-in includes "{PLUGIN_API}" instead')
             for name in reached:  # the list grows
                 if name.endswith(("_internal.h", "_impl.h")):
@@ -220,13 +233,13 @@ def check_references():
     for chapter, order in FOLDER_ORDER.items():
         rank = ranks(chapter, order)
         sources = {f"{os.environ.get('BUILD', 'build')}/obj/{path[:-1]}o": path for path in SOURCES
-                   if path.endswith(".c") and os.path.dirname(path) in rank}
+                   if path.endswith(".c") and folder_of(path) in rank}
         listed = subprocess.check_output(["nm", "-APg", *sources], text=True) if sources else ""
         symbols = [(sources[file[:-1]], name, kind) for file, name, kind, *_ in map(str.split, listed.splitlines())]
         home = {name: path for path, name, kind in symbols if kind != "U"}
         for path, name in ((path, name) for path, name, kind in symbols if kind == "U" and name in home):
-            folder = os.path.dirname(home[name])
-            if rank[folder] < rank[os.path.dirname(path)]:
+            folder = folder_of(home[name])
+            if rank[folder] < rank[folder_of(path)]:
                 error(path, 1, f"refers to {name} in {folder}, a folder above this one")
             elif command_of(path) and command_of(home[name]) not in (None, command_of(path)):
                 error(path, 1, f"refers to {name} of another command; move it to a lower folder")
@@ -234,12 +247,25 @@ def check_references():
 
 def check_jobs():
     """A script that no line of its folder's file `jobs` names would never run."""
-    for path in glob.glob("tests/*/**/*", recursive=True):
-        if os.path.isfile(path) and (os.access(path, os.X_OK) or linters.has_interpreter(path)):
-            _, folder, name = path.split("/", 2)
-            declared = list(jobs.declared(f"tests/{folder}/jobs")) if os.path.exists(f"tests/{folder}/jobs") else []
-            if not any(word in (path, name) for job in declared for word in job.command.split()):
-                error(path, 1, f"no line of tests/{folder}/jobs names this script (see tests/support/harness/jobs.py)")
+    for folder in TEST_FOLDERS:
+        declared = list(jobs.declared(f"{folder}/jobs")) if os.path.exists(f"{folder}/jobs") else []
+        for path in glob.glob(f"{folder}/**/*", recursive=True):
+            if os.path.isfile(path) and (os.access(path, os.X_OK) or linters.has_interpreter(path)):
+                name = os.path.relpath(path, folder)
+                if not any(word in (path, name) for job in declared for word in job.command.split()):
+                    error(path, 1, f"no line of {folder}/jobs names this script (see tests/support/harness/jobs.py)")
+
+
+def check_shape():
+    """Every chapter has the same entries, and its lessons and code are apart."""
+    for chapter in (f"chapters/{name}" for name in CHAPTERS):
+        entries = {os.path.basename(path) for path in glob.glob(f"{chapter}/*")}
+        for name in sorted(CHAPTER_ENTRIES - entries):
+            error(f"{chapter}/{name}", 1, "is missing; every chapter has it")
+        for name in sorted(entries - CHAPTER_ENTRIES - OPTIONAL_ENTRIES):
+            error(f"{chapter}/{name}", 1, "has no place here: pages go into lessons/, and code into src/ or demo/")
+        for path in layout.sources(f"{chapter}/lessons"):
+            error(path, 1, "has no place here: code goes into src/ or demo/")
 
 
 def check_names():
@@ -347,7 +373,7 @@ def check_words():
 # ---- chapters by their numbers -------------------------------------------------------------------
 
 NUMBERED = re.compile(r"\b[Cc]hapters?\s+(\d\d(?:(?:,|,?\s+and|,?\s+or|\s+to)\s+\d\d)*)\b(?!\.\d)")
-FOLDER = re.compile(r"(?<![\w./-])(?:(?:\.\./)*(?:chapters|build|tests|exercises)/)?(\d\d-(?!(?:bit|hour)\b)[a-z]+)(?![\w-])")
+FOLDER = re.compile(r"(?<![\w./-])(?:(?:\.\./)*(?:chapters|build|tests|exercises|diagrams)/)?(\d\d-(?!(?:bit|hour)\b)[a-z]+)(?![\w-])")
 TABLE_ROW = re.compile(r"(?m)^\| (\d\d) \| `([a-z]+)` \|")
 LINK = re.compile(r"\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^)\s]+)\)")
 OTHERS_READ = (".md", ".c", ".h", ".proto", ".dot", ".py", ".sh", "/run", "/jobs", "Makefile", ".mk")
@@ -368,7 +394,7 @@ def texts():
 
 def misnamed_chapters(path, text):
     """(where, what is wrong) for each chapter that is called by a number that is not its own, or may become so."""
-    own = re.match(r"(?:chapters|tests|exercises)/(\d\d)-", path)
+    own = re.match(r"(?:chapters|tests|exercises|diagrams)/(\d\d)-", path)
     page = path.endswith(".md")
     # Without fences; and a sentence in a comment goes on behind the next line's star.
     text = re.sub(r"(?ms)^ *```.*?^ *```|<!--.*?-->" if page else r"(?m)^[ \t]*(?:\*|//|#)", blank, text)
@@ -512,7 +538,7 @@ def check_mypy():
 
 
 CHECKS = {
-    "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
+    "shape": check_shape, "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
     "references": check_references, "jobs": check_jobs, "banned": check_banned,
     "words": check_words, "chapters": check_chapters, "route": check_route,
     "headings": check_headings, "headers": check_headers, "sizes": check_sizes,

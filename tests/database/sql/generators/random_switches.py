@@ -5,7 +5,7 @@ from pathlib import Path
 
 from answers import ask
 
-HEADER = Path(__file__).resolve().parents[3] / "chapters/13-queries/src/planner/sql_switches.h"
+HEADER = Path(__file__).resolve().parents[4] / "chapters/13-queries/src/planner/sql_switches.h"
 SWITCHES = re.findall(r'"(enable_\w+)"', HEADER.read_text())
 
 

@@ -1,0 +1,1 @@
+"""The exam: its paper, its grading and its results."""

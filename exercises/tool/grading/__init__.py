@@ -1,0 +1,1 @@
+"""Grades and runs a learner's code for the lessons, labs and bug hunts."""

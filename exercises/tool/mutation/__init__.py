@@ -1,0 +1,1 @@
+"""Tests the graded tests, with patches and with mechanical mutations."""

@@ -1,0 +1,1 @@
+"""Creates the course's pages, generates what they quote, and checks them."""

@@ -1,0 +1,1 @@
+"""The companion project: its stages, reports, walkthrough and challenges."""

@@ -1,0 +1,1 @@
+"""Creates a learner's files, and merges a newer release into them."""

@@ -1,0 +1,1 @@
+"""Builds the course and the manual as a website."""
