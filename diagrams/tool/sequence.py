@@ -1,4 +1,4 @@
-"""Lays out a sequence diagram, diagrams/sources/NAME.seq, as Graphviz source that is narrow enough for a phone.
+"""Lays out a sequence diagram, NAME.seq, as Graphviz source that is narrow enough for a phone.
 
     // a comment
     title: What the picture shows, in a sentence

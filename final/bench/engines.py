@@ -2,7 +2,7 @@
 """The four engines side by side: `make bench-engines`. Runs engine_bench for each, prints a table, draws a chart.
 
     make bench-engines                          build/bench/engines.tsv and .svg, the table on the screen
-    make bench-engines ARGS=--publish           also diagrams/02-engines/engines.tsv, diagrams/02-engines/engines.svg and the table in lesson 2.h
+    make bench-engines ARGS=--publish           also both in diagrams/02-engines/, and the table in lesson 2.h
     make bench-engines ARGS="--engines=lsm,btree --keys=200000 --buffer=33554432"
 
 The defaults are chosen so that the data are several times as large as cache and write buffer: an engine
@@ -186,8 +186,7 @@ def main():
         save(options.out, said, rows)
     text = table(said, rows)
     if options.publish or options.draw:
-        save("diagrams", said, rows)
-        os.replace("diagrams/engines.tsv", "diagrams/02-engines/engines.tsv")
+        save("diagrams/02-engines", said, rows)
         publish_table(text)
     print(text)
 

@@ -117,7 +117,8 @@ def text_search(server: Server, options: Namespace) -> None:
 def stalls(samples: Samples, options: Namespace) -> None:
     build = Path(processes.CAIRND).parent  # follows --build
     for request, test in STALLS.items():
-        text = servers.call("env", f"BUILD={build}", "CLUSTER_LIMITS=1", "tests/database/cluster/run", test, directory=ROOT)
+        text = servers.call("env", f"BUILD={build}", "CLUSTER_LIMITS=1", "tests/database/cluster/run", test,
+                            directory=ROOT)
         samples.add(ONE_NODE, {f"{request}, ms": servers.number(r"longest iteration: (\d+)", text)})
 
 

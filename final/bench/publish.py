@@ -20,7 +20,8 @@ from support.recorded import Record
 
 README, LESSON = "README.md", "chapters/17-operations/lessons/capacity.md"
 TIMELINE, TIMELINE_TITLE = "diagrams/manual/bench-sustained.svg", "TPC-B transactions in each second"
-SCALING, SCALING_TITLE = "diagrams/manual/bench-scale-out.svg", "Throughput of emulated nodes, as a multiple of one node's"
+SCALING = "diagrams/manual/bench-scale-out.svg"
+SCALING_TITLE = "Throughput of emulated nodes, as a multiple of one node's"
 NOISE = 1.2  # ratios below this do not repeat
 
 Cells = dict[str, Union[float, str]]  # by column

@@ -1,4 +1,4 @@
-"""The throughput of real, saturated nodes, each on an emulated machine of its own (tests/database/cluster/slow_machine.c).
+"""The throughput of real, saturated nodes, each on an emulated machine (tests/database/cluster/slow_machine.c).
 
 Rates are for a second of the nodes' slow clocks. final/docs/benchmarks.md states what the emulation leaves out.
 """

@@ -45,7 +45,8 @@ def introduction(chapter: str, mutant: str) -> str:
 def picture(chapter: str, mutant: str) -> list[str]:
     found = load(chapter, mutant)
     title = found.title.replace("\u00a0", " ")
-    return [] if isinstance(found, cycle.Cycle) else [f"![{title}](../../{chapter}/films/{mutant}.svg)", ""]
+    picture = f"../../../exercises/{chapter}/films/{mutant}.svg"
+    return [] if isinstance(found, cycle.Cycle) else [f"![{title}]({picture})", ""]
 
 
 def as_list(chapter: str, mutant: str) -> list[str]:

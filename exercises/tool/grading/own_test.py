@@ -86,7 +86,7 @@ def main() -> int:
     print("Your tests on versions with a bug:")
     missed = 0
     for name in BUGS:
-        bug = Patch(chapter, f"{chapter.exercise}/mutants/{name}.patch")
+        bug = Patch(chapter, f"tests/{chapter.name}/mutants/{name}.patch")
         is_missed = passes(chapter, test, name, bug.apply(f"{WORK}/own-test/{name}/src"))
         print(f"  {'MISSED' if is_missed else 'caught'}  {bug.title}")
         missed += is_missed

@@ -16,8 +16,8 @@ from common.chapter import Trouble
 from films.film_cluster import counted
 from project import project_film, project_run, project_steps
 from project.project_build import REQUIRED_STAGES, WORK, folder_of, page_of, write_reference
-from project.project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios, run_seed,
-                                   seeds_of)
+from project.project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, list_scenarios,
+                                   run_seed, seeds_of)
 from project.project_mistakes import symptom_of
 from project.project_options import (Options, build, number, run_command, scenarios_of, select, select_mistake,
                                      source_argument, stage_of, step_of)

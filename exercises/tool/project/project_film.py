@@ -19,8 +19,8 @@ from project.project_build import build_support, page_of
 from project.project_events import Event
 from project.project_grade import Failure, Scenario, list_scenarios, run_scenario, run_seed, seeds_of
 from project.project_labels import describe, duration, is_visible, listing
-from project.project_options import (Options, build, film_command, number, run_command, scenarios_of, select, select_mistake,
-                                     stage_of, step_of)
+from project.project_options import (Options, build, film_command, number, run_command, scenarios_of, select,
+                                     select_mistake, stage_of, step_of)
 from project.project_record import FOREVER_US, Window, build_replay
 from project.project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
 from project.project_report import explain, print_failure

@@ -1,7 +1,8 @@
 """Replays a run of the project with grader/recorder.c, and reads its records.
 
-The replay is a second program, so grading is not slowed down. It has the probes of lib/observe/probe.h, and the learner's
-files are compiled with -O0, because an optimizer merges the lines of different sends. Its environment controls it:
+The replay is a second program, so grading is not slowed down. It has the probes of lib/observe/probe.h, and the
+learner's files are compiled with -O0, because an optimizer merges the lines of different sends. Its environment
+controls it:
 
   CAIRN_RECORD          the file for the records
   CAIRN_RECORD_WINDOWS  three numbers for each Window. The replay ends with the last one.

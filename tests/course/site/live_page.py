@@ -88,7 +88,7 @@ def play_lesson(browser, site, page):
 
 def gateway_dies_in_the_middle_of_a_commit(site):
     with Browser() as browser:
-        play_lesson(browser, site, "11-transactions/4-coordinator.html")
+        play_lesson(browser, site, "11-transactions/lessons/4-coordinator.html")
         if browser.terminal().count("move: node 3 does not answer any more") != 2:
             raise AssertionError("the gateway should have died twice before its answer:\n" + browser.terminal())
         return browser.complaints()
@@ -96,7 +96,7 @@ def gateway_dies_in_the_middle_of_a_commit(site):
 
 def fourth_node_takes_over_replicas_on_a_phone(site):
     with Browser(390, 844) as browser:
-        play_lesson(browser, site, "09-sharding/b-placement.html")
+        play_lesson(browser, site, "09-sharding/lessons/b-placement.html")
         browser.wait("document.querySelectorAll('.view td:last-child:is([data-is=leader], [data-is=follower])').length === 3",
                      "three replicas on node 4 in the table")
         if browser.script("return document.documentElement.scrollWidth > innerWidth"):

@@ -43,7 +43,7 @@ def first_screen_has_one_button_that_begins_the_course(site):
 def every_page_fits_a_phone(site):
     found = []
     with Browser(390, 844) as browser:
-        for page in [*pages(site), "diagrams/index.html", "lib/env.h.html"]:
+        for page in [*pages(site), "diagrams/index.html", "lib/env/env.h.html"]:
             browser.open(os.path.join(site, page))
             found += [f"{page}: {element}" for element in browser.script(TOO_WIDE)]
         return found + browser.complaints()
@@ -58,7 +58,7 @@ def results_for(browser, query):
 
 def search_ranks_phrases_first_and_solutions_last(site):
     with Browser() as browser:
-        browser.open(os.path.join(site, "lib", "env.h.html"))
+        browser.open(os.path.join(site, "lib", "env", "env.h.html"))
         browser.click(".open-search")
         results = results_for(browser, "write skew")
         assert results[0].startswith("Chapters, 11. Transactions"), results[0]
@@ -70,7 +70,7 @@ def search_ranks_phrases_first_and_solutions_last(site):
         assert results_for(browser, "<img src=x> (zzzz[") == []
         results_for(browser, "memtable")
         browser.click(".search li a")
-        browser.wait("location.pathname.endsWith('01-wal/1-memtable.html')", "the lesson on the memtable")
+        browser.wait("location.pathname.endsWith('01-wal/lessons/1-memtable.html')", "the lesson on the memtable")
         return browser.complaints()
 
 
@@ -79,8 +79,9 @@ def search_puts_a_definition_before_its_mentions(site):
         browser.open(os.path.join(site, "index.html"))
         browser.click(".open-search")
         for query, page in (("40001", "errors.html#retry"), ("SQLSTATE 40p01", "errors.html#retry"),
-                            ("--max-connections", "configuration.html#flags"), ("quorum", "04-raft/1-elections.html"),
-                            ("WAL", "01-wal/2-"), ("leases", "04-raft/c-leases.html")):
+                            ("--max-connections", "configuration.html#flags"), ("quorum",
+                                                                                "04-raft/lessons/1-elections.html"),
+                            ("WAL", "01-wal/lessons/2-"), ("leases", "04-raft/lessons/c-leases.html")):
             results_for(browser, query)
             first = browser.script("return document.querySelector('.search li a').href")
             assert page in re.sub(r"\?[^#]*", "", first), (query, first)
@@ -154,7 +155,7 @@ def code_in_a_fold_wraps_with_its_indent_and_is_not_cut_off(site):
 
 def code_keeps_its_lines_on_the_screen_and_in_a_copy(site):
     with Browser(1920, 1080) as browser:
-        browser.open(os.path.join(site, "lib", "env.h.html"))
+        browser.open(os.path.join(site, "lib", "env", "env.h.html"))
         copied, lines = browser.script("""const code = document.querySelector('article pre > code');
             getSelection().selectAllChildren(code);
             const rows = code.clientHeight / parseFloat(getComputedStyle(code).lineHeight);
@@ -167,7 +168,7 @@ def code_keeps_its_lines_on_the_screen_and_in_a_copy(site):
 
 def a_copy_button_copies_the_text_of_its_block(site):
     blocks = "document.querySelectorAll('article :not(.transcript) > pre > code, article > pre > code')"
-    for width, pages in (1280, ["final/real-applications.html", "chapters/04-raft/1-elections.html"]), \
+    for width, pages in (1280, ["final/real-applications.html", "chapters/04-raft/lessons/1-elections.html"]), \
             (390, ["final/real-applications.html"]):
         with Browser(width, 844) as browser:
             browser.call("/goog/cdp/execute", {"cmd": "Browser.grantPermissions",
@@ -209,7 +210,7 @@ def a_source_page_has_numbered_whole_lines_and_leads_to_its_chapter(site):
 
 
 def only_a_page_of_the_course_becomes_the_readers_place(site):
-    lesson = "chapters/04-raft/1-elections.html"
+    lesson = "chapters/04-raft/lessons/1-elections.html"
     with Browser() as browser:
         for page in lesson, "final/docs/sql.html", "exercises/04-raft/hints.html":
             browser.open(os.path.join(site, page))
@@ -255,7 +256,7 @@ def a_tap_enlarges_a_diagram_on_a_phone(site):
 
 def the_menu_shows_the_current_page(site):
     with Browser(1280, 720) as browser:
-        for page, tag in ("1-inverted-index.html", "a"), ("index.html", "div"):
+        for page, tag in ("lessons/1-inverted-index.html", "a"), ("index.html", "div"):
             browser.open(os.path.join(site, "chapters", "19-search", page))
             browser.wait(f"document.querySelector('.md-sidebar--primary {tag}.md-nav__link--active')"
                          ".getBoundingClientRect().bottom < innerHeight", f"{page} in the menu")
@@ -264,8 +265,8 @@ def the_menu_shows_the_current_page(site):
 
 def the_footer_leads_from_the_last_lesson_to_the_next_chapter(site):
     with Browser() as browser:
-        browser.open(os.path.join(site, "chapters", "03-rpc", "1-service.html"))
-        for page in "04-raft/index.html", "04-raft/1-elections.html":
+        browser.open(os.path.join(site, "chapters", "03-rpc", "lessons", "1-service.html"))
+        for page in "04-raft/index.html", "04-raft/lessons/1-elections.html":
             browser.click(".md-footer__link--next")
             browser.wait(f"location.pathname.endsWith('{page}') && document.readyState === 'complete'", page)
         return browser.complaints()
@@ -274,7 +275,7 @@ def the_footer_leads_from_the_last_lesson_to_the_next_chapter(site):
 def code_has_enough_contrast_in_both_themes(site):
     found = []
     with Browser() as browser:
-        for page in "chapters/01-wal/3-recovery.html", "exercises/project/walkthrough/1-4-log.html":
+        for page in "chapters/01-wal/lessons/3-recovery.html", "exercises/project/walkthrough/1-4-log.html":
             browser.open(os.path.join(site, page))
             for scheme in "default", "slate":
                 browser.script(f"document.body.dataset.mdColorScheme = '{scheme}'")

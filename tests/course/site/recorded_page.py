@@ -9,7 +9,7 @@ WIDGET = "document.querySelector('.cairn-live')"
 PLACE = "document.querySelector('.controls span').textContent"
 LABELS = "[...document.querySelectorAll('.message text')].map((text) => text.textContent.replace(/ →|← /, ''))"
 ENDED = "The recording has ended."
-ELECTIONS = "chapters/04-raft/1-elections.html"
+ELECTIONS = "chapters/04-raft/lessons/1-elections.html"
 
 
 def open_recording(browser, page):

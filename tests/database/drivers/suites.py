@@ -22,7 +22,7 @@ from cairntest import check, pgwire
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, spawn
 
-HERE = Path(ROOT, "tests", "drivers")
+HERE = Path(ROOT, "tests", "database", "drivers")
 WORK = Path(ROOT, "build", "drivers")
 PYTHON = "/usr/bin/python3"
 HANG_S = 3600
@@ -38,7 +38,7 @@ def fetch(package: str, variable: str) -> Path:
     if os.environ.get(variable):
         return Path(os.environ[variable]).resolve()
     if not (WORK / package).exists():
-        subprocess.run([Path(ROOT, "tests", "sql", "fetch_source"), package, WORK / package], check=True)
+        subprocess.run([Path(ROOT, "tests", "database", "sql", "fetch_source"), package, WORK / package], check=True)
     return WORK / package
 
 

@@ -39,7 +39,7 @@ def data_of_release_0_11_is_reachable_after_unknown_names_and_a_locale():
 
 @with_binaries
 def the_changelogs_step_gives_a_new_role_the_settings_that_it_had_on_release_0_11():
-    changelog = (HERE.parents[1] / "final/docs/changelog.md").read_text()
+    changelog = (HERE.parents[2] / "final/docs/changelog.md").read_text()
     step = Path(temporary_directory(), "step.sql")
     step.write_text(re.findall(r"CREATE ROLE app LOGIN SUPERUSER;.*?\\gexec", changelog, re.DOTALL)[0])
     ask = """SELECT current_setting('TimeZone'), current_setting('DateStyle'),

@@ -1,6 +1,6 @@
 #!/usr/bin/env tests/support/python
-"""A fuzzer that executes what it makes. A seed plays one of the scripts in tests/database/sql on a new cluster, and before each
-statement some mutants of it, over the simple and the extended protocol. side_by_side.py has the verdict.
+"""A fuzzer that executes what it makes. A seed plays one of the scripts in tests/database/sql on a new cluster, and
+before each statement some mutants of it, over the simple and the extended protocol. side_by_side.py has the verdict.
 
     tests/database/sql/mutations.py                                   the sample of make test
     BUILD=build/asan tests/database/sql/mutations.py --minutes=20     random seeds
@@ -59,7 +59,7 @@ def steps_of(script: str, seed: int, mutants: int) -> list[Step]:
 
 
 def scripts_named(pattern: str) -> list[str]:
-    paths = glob.glob(os.path.join(ROOT, "tests", "sql", "scripts", "*", pattern + ".sql"))
+    paths = glob.glob(os.path.join(ROOT, "tests", "database", "sql", "scripts", "*", pattern + ".sql"))
     return paths or sys.exit(f"there is no script {pattern}.sql in tests/database/sql/scripts")
 
 

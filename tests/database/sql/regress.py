@@ -24,7 +24,7 @@ from side_by_side import Differences, Fault, Pair
 def find_scripts() -> str:
     directory = os.environ.get("REGRESS_DIR") or os.path.join(ROOT, "build", "postgresql-regress")
     if not os.environ.get("REGRESS_DIR") and not os.path.exists(directory):
-        subprocess.run([os.path.join(ROOT, "tests", "sql", "fetch_source"), "postgresql-15", directory,
+        subprocess.run([os.path.join(ROOT, "tests", "database", "sql", "fetch_source"), "postgresql-15", directory,
                         "src/test/regress"])
     if not os.path.exists(os.path.join(directory, "parallel_schedule")):
         sys.exit(f"no regression scripts in {directory}: set REGRESS_DIR to src/test/regress of PostgreSQL 15's source")

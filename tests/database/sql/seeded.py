@@ -1,8 +1,8 @@
 """The driver of the generators, such as histories.py, that play seeded steps on Cairn and PostgreSQL.
 
-Without options it plays a fixed sample on Cairn alone. digests/NAME.digests holds, for each seed of the sample, a digest of
-answers that equalled PostgreSQL's; --record writes it again after a change of the generator. --seed and --seeds compare
-with a running PostgreSQL, and print each difference with its seed and as few steps as still show it."""
+Without options it plays a fixed sample on Cairn alone. digests/NAME.digests holds, for each seed of the sample, a
+digest of answers that equalled PostgreSQL's; --record writes it again after a change of the generator. --seed and
+--seeds compare with a running PostgreSQL, and print each difference with its seed and as few steps as still show it."""
 import argparse
 import collections
 import contextlib
@@ -10,6 +10,7 @@ import hashlib
 import random
 import sys
 import time
+from pathlib import Path
 
 from cairntest import locales, pgwire
 from cairntest.postgres import Postgres

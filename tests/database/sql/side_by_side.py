@@ -48,11 +48,11 @@ class Differences:
     def __init__(self) -> None:
         folder = os.path.join(ROOT, "final", "docs")
         pages = [os.path.join(folder, page) for page in os.listdir(folder) if page.endswith(".md")]
-        pages.append(os.path.join(ROOT, "tests", "sql", "minor-differences.md"))
+        pages.append(os.path.join(ROOT, "final", "docs", "minor-differences.md"))
         manual = " ".join(" ".join(map(read, pages)).split())
         self.rules: list[tuple[list[str], list[str], re.Pattern[str]]] = []
         self.used: set[int] = set()
-        for line in read(os.path.join(ROOT, "tests", "sql", "differences")).splitlines():
+        for line in read(os.path.join(ROOT, "tests", "database", "sql", "differences")).splitlines():
             if line.startswith("> "):
                 assert line[2:] in manual, f"tests/database/sql/differences: the manual does not say: {line[2:]}"
             elif line and not line.startswith("#"):

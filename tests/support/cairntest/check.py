@@ -36,7 +36,7 @@ def slow(function):
 
 
 def soak(variable):
-    """Registers a test that runs only if this environment variable is set, as a line of tests/*/jobs does."""
+    """Registers a test that runs only if this environment variable is set, as a line of a file `jobs` does."""
     def register(function):
         function.needs = variable
         return test(function)

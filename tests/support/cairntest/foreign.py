@@ -82,4 +82,5 @@ def commands():
 
 def is_linux_only(path):
     """The browser's files, the optional QUIC transport, and the libraries that tests preload."""
-    return path.startswith(("final/live/browser/", "tests/database/cluster/")) or "/quic/" in path and "absent" not in path
+    needs_quic = "/quic/" in path and "absent" not in path
+    return needs_quic or path.startswith(("final/live/browser/", "tests/database/cluster/"))

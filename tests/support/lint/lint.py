@@ -348,7 +348,7 @@ def check_banned():
                 elif ours and path not in EXEMPT.get(name, ()):
                     error(path, number, f"{name}: {OURS_ONLY[name]}")
             if ours and libuv.search(line):
-                error(path, number, f"{libuv.search(line).group()}: libuv belongs to lib/env_uv*")
+                error(path, number, f"{libuv.search(line).group()}: libuv belongs to lib/env/env_uv*")
             if ours and unpack.search(line) and path not in UNPACK_WITHOUT_BUDGET:
                 error(path, number, f"{unpack.search(line).group(1)}: message_unpack does it within a budget")
             if "rpc_server_register(" in line and re.match(r"chapters/(09|1)|final/", path):

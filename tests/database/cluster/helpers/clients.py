@@ -9,7 +9,7 @@ from cairntest.check import equal
 from cairntest.processes import ROOT, run_program, until
 from pages.terminal import MORE, SHELL
 
-CLUSTER_TESTS = os.path.join(ROOT, "tests", "cluster")
+CLUSTER_TESTS = os.path.join(ROOT, "tests", "database", "cluster")
 NODE_POSTGRES = "pg@8.23.1"
 JDBC = "/usr/share/java/postgresql.jar"
 

@@ -28,7 +28,7 @@ def a_node_serves_the_page_before_it_has_a_cluster_and_says_so():
     node = cluster[1].start()
     until("the node listens", lambda: get(node, "/")[0] == 200)
     names = re.findall(r'(?:src|href)="(dashboard[^"]*)"', get(node, "/")[2].decode())
-    folder = os.path.join(ROOT, "chapters", "17-operations", "dashboard", "embed")
+    folder = os.path.join(ROOT, "chapters", "17-operations", "src", "dashboard", "embed")
     equal(sorted(os.listdir(folder)), sorted({*names, "dashboard.html"}))
     for path, name in [("/", "dashboard.html"), *(("/" + name, name) for name in names)]:
         code, headers, body = get(node, path)

@@ -1,4 +1,4 @@
-"""Estimates, the work that a LIMIT spares, and writes through the arms of an OR. tests/database/sql/plans.py checks answers."""
+"""Estimates, the work that a LIMIT spares, and writes through the arms of an OR. ../../sql/plans.py checks answers."""
 import contextlib
 import re
 from concurrent.futures import ThreadPoolExecutor
