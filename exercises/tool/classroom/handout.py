@@ -20,8 +20,7 @@ COPIED = ["LICENSE", ".vscode/settings.json", "lib/*/*.[ch]",
           f"{TOOL}/run.py", f"{TOOL}/films/*.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/**/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md",
-                                                   "mistakes/[1-9]*",
-              "DEBUGGING.md", "films/1-warmup.svg", "films/1-hunt.svg",
+              "mistakes/[1-9]*", "DEBUGGING.md", "films/1-warmup.svg", "films/1-hunt.svg",
               "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
 # What pages say about the solutions. A longer passage is marked in its page.
 OMITTED = re.compile("|".join([

@@ -3,8 +3,7 @@
     solved.py PAGE chapter|course [MUTANT]
 
 The reference's solutions go into the learner's files, and are marked as passed without a run, since
-tests/course/exercises proves that they pass. A mutant then stands for the edit that the page asks the reader to make by
-hand.
+tests/course/exercises proves that they pass. A mutant then stands for the edit that the page asks the reader to make.
 """
 from __future__ import annotations
 

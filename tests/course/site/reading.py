@@ -79,8 +79,8 @@ def search_puts_a_definition_before_its_mentions(site):
         browser.open(os.path.join(site, "index.html"))
         browser.click(".open-search")
         for query, page in (("40001", "errors.html#retry"), ("SQLSTATE 40p01", "errors.html#retry"),
-                            ("--max-connections", "configuration.html#flags"), ("quorum",
-                                                                                "04-raft/lessons/1-elections.html"),
+                            ("--max-connections", "configuration.html#flags"),
+                            ("quorum", "04-raft/lessons/1-elections.html"),
                             ("WAL", "01-wal/lessons/2-"), ("leases", "04-raft/lessons/c-leases.html")):
             results_for(browser, query)
             first = browser.script("return document.querySelector('.search li a').href")
