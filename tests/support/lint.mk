@@ -2,7 +2,7 @@
 
 .PHONY: lint format
 
-LINT_ENV = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
+LINT_ENV = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.support)"
 
 ## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (SINCE=commit: only on those that have changed; LINT_TIDY=0: no clang-tidy)
 TOOLS.lint := tests/support/lint/deps

@@ -26,7 +26,7 @@ HARNESS_OBJ := $(call object,$(wildcard $(HARNESS_SRC)))
 suite_layer = $(or $(filter $(firstword $(subst /, ,$(1))),$(CHAPTERS)),$(if $(filter lib harness,$(1)),lib))
 
 suite_includes = $(call test_paths,harness $(1:/reference=) $(if $(filter final sim,$(1)),sim/helpers))
-suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.tests) \
+suite_flags    = $(addprefix -iquote ,$(suite_includes)) $(QUOTE.final) $(PKG_CFLAGS.support) \
                  $(if $(suite_layer),,$(PKG_CFLAGS.final))
 
 $(foreach folder,$(sort harness $(SUITE_DIRS)),\
@@ -45,7 +45,7 @@ PAGE_WHOLE = $(filter-out %/node_etcd.o %/http_request.o,$(WHOLE)) \
              $(call object,$(patsubst %,final/live/browser/%_absent.c,etcd http))
 
 tested_objects = $(if $(suite_layer),$(call upto,OBJ,$(suite_layer)),$(if $(filter live,$(1)),$(PAGE_WHOLE),$(WHOLE)))
-suite_libs     = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE_LIBS)) $(PKG_LIBS.tests)
+suite_libs     = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE_LIBS)) $(PKG_LIBS.support)
 
 # Sources from other folders: the browser's runtime for protobufs, the clients of a simulated cluster, the labs' meter,
 # and the code that shortens a failing history.

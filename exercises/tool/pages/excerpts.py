@@ -22,7 +22,7 @@ def files_by_name():
     found = {}
     for folder in FOLDERS:
         for path in glob.glob(f"{folder}/**/*", recursive=True):
-            if os.path.splitext(path)[1] in LANGUAGES:
+            if os.path.splitext(path)[1] in LANGUAGES and "/alternates/" not in path:  # those have the reference's names
                 found.setdefault(os.path.basename(path), []).append(path)
     return found
 

@@ -16,7 +16,7 @@ CAMPAIGN_OBJ := $(call object,$(CAMPAIGN_SRC)) $(HARNESS_OBJ) $(filter-out $(cal
                 $(call object,final/live/sim_cluster.c) $(SIMULATOR:%.c=$(B)/uninstrumented/%.o)
 
 $(eval $(call program,tests/race/cairnd,$(LINKED.cairnd) $(call object,tests/database/race/reached.c),$(RACE_LIBS)))
-RACE_LIBS += -Wl,--wrap=sim_work_submit $(PKG_LIBS.tests)
+RACE_LIBS += -Wl,--wrap=sim_work_submit $(PKG_LIBS.support)
 $(eval $(call program,tests/race/campaign,$(CAMPAIGN_OBJ),$$(RACE_LIBS)))
 
 # An ordinary object is made again whenever one of its headers changes, and so is its twin.
