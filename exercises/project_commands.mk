@@ -15,7 +15,8 @@ ifneq ($(CH),)
 film: grade # which makes the film of a chapter's failure
 else
 film:
-	@$(TOOL)/run.py project.project_film $(call given_arguments,NAME STAGE STEP SRC TEST SEED ROUNDS MISTAKE REQUEST TIME AT)
+	@$(TOOL)/run.py project.project_film \
+	  $(call given_arguments,NAME STAGE STEP SRC TEST SEED ROUNDS MISTAKE REQUEST TIME AT)
 endif
 
 ## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)

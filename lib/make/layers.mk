@@ -59,9 +59,8 @@ QUOTE.final := $(call include_path,$(FINAL_DIRS))
 TEST_GROUPS := tests/course tests/database tests/support
 # $(call test_paths,patterns): what matches in those places, as 04-raft/reference, sim or */jobs do.
 test_paths = $(filter-out $(TEST_GROUPS),$(wildcard $(foreach place,tests $(TEST_GROUPS),$(1:%=$(place)/%))))
-# $(call test_names,paths): the same paths without their place.
-test_names = $(foreach path,$(1),$(if $(filter $(addsuffix /%,$(TEST_GROUPS)),$(path)),$(without_group),$(path:tests/%=%)))
-without_group = $(path:tests/$(word 2,$(subst /, ,$(path)))/%=%)
+# $(call test_name,path): such a path without its place.
+test_name = $(firstword $(foreach place,$(TEST_GROUPS) tests,$(patsubst $(place)/%,%,$(filter $(place)/%,$(1)))))
 
 # The programs.
 CHAPTERS_WITH_NODE := $(patsubst chapters/%/node.c,%,$(wildcard $(CHAPTERS:%=chapters/%/node.c)))

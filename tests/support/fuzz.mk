@@ -33,7 +33,8 @@ SEEDS.backup           = sample=tests/17-operations/reference/backup-format-1/00
 FUZZED.connection_url := chapters/17-operations/src/security/connection_url.c chapters/16-etcd/src/transport/grpc_wire.c
 MAX_LEN.connection_url := 128
 SEEDS.connection_url   = printf 'u:p%%40@[::1]:5/d?a=b&password=q' >$$corpus/seed
-FUZZED.feed_cursor    := chapters/17-operations/src/feeds/feed_cursor.c chapters/10-mvcc/src/extras/mvcc_timestamp.c lib/time/hlc.c
+FUZZED.feed_cursor    := chapters/17-operations/src/feeds/feed_cursor.c \
+                         chapters/10-mvcc/src/extras/mvcc_timestamp.c lib/time/hlc.c
 MAX_LEN.feed_cursor   := 256
 FUZZED.login          := $(patsubst %,chapters/17-operations/src/security/%.c,scram* saslprep credentials) \
                          chapters/16-etcd/src/transport/base64.c

@@ -5,7 +5,7 @@
 # The path of a program leaves out the folder's group: the suites of tests/database/sim are in $(B)/tests/sim. Their
 # sources are in folders by subject, but count as one folder.
 SUITE_SOURCES := $(sort $(call test_paths,$(patsubst %,%/test_*.c,* */reference */model */lab sim/*)))
-program_of     = tests/$(basename $(if $(filter tests/database/sim/%,$(1)),sim/$(notdir $(1)),$(call test_names,$(1))))
+program_of     = tests/$(basename $(if $(filter tests/database/sim/%,$(1)),sim/$(notdir $(1)),$(call test_name,$(1))))
 programs_of    = $(foreach source,$(1),$(call program_of,$(source)))
 SUITE_DIRS    := $(sort $(patsubst tests/%/,%,$(dir $(call programs_of,$(SUITE_SOURCES)))))
 
