@@ -48,7 +48,6 @@ class Differences:
     def __init__(self) -> None:
         folder = os.path.join(ROOT, "final", "docs")
         pages = [os.path.join(folder, page) for page in os.listdir(folder) if page.endswith(".md")]
-        pages.append(os.path.join(ROOT, "final", "docs", "minor-differences.md"))
         manual = " ".join(" ".join(map(read, pages)).split())
         self.rules: list[tuple[list[str], list[str], re.Pattern[str]]] = []
         self.used: set[int] = set()
