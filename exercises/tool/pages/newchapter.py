@@ -69,7 +69,7 @@ enum status {name}_take(struct {name} *{name}, uint64_t amount, struct error *er
 
 #include "{name}.h"
 
-/* Takes in the number on this line, or gives it out if it is negative. Prints the sum, or the error. */
+/* Takes in the number on this line, or gives out a negative one. Prints the sum or the error. */
 void {name}_prompt_line(struct {name} *{name}, const char *line);
 
 #endif
