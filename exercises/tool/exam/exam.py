@@ -27,6 +27,8 @@ from project.project_limits import shorten
 from updating import learner
 
 EXAMINER, TEST = "tests/sim/test_sim_examiner", "every_history_keeps_every_promise"
+# Tests of what the contracts of release 0.11 did not ask for: its txn_prepare.c packed all pieces at once.
+LATER_TESTS = ("a_cancelled_commit_packs_no_more_pieces_from_its_freed_transaction",)
 CALM, SEEDS = 0, 60  # the history without faults (tests/database/sim/helpers/sitting_script.h), and how many follow it
 DESK = SimpleNamespace(learner=f"{LEARNERS}/exam/src", marks=f"{LEARNERS}/exam/src/.cairn")
 RESULTS = f"{WORK}/exam"
@@ -51,10 +53,17 @@ def completed_path_of(file):
     return f"{folder}/{file.name}"
 
 
-def compiled_path_of(file):
-    """A file that only earlier releases asked for is compiled behind released.h. The fingerprint defeats the cache."""
-    if file.contracts:
+def is_of_earlier_release(part):
+    return not all(file.contracts for file in part.files)
+
+
+def compiled_path_of(file, part):
+    """The files of a part that was begun with an earlier release are compiled behind released.h. The fingerprint
+    defeats the cache."""
+    if not is_of_earlier_release(part):
         return completed_path_of(file) if exam_draft.unfinished(file, read(path_of(file))) else path_of(file)
+    if file.chapter != "11-transactions":
+        return path_of(file)
     wrapper = f"{RESULTS}/released/{file.name}"
     includes = [f'#include "{os.path.abspath(path)}"\n' for path in ("exercises/exam/released.h", path_of(file))]
     write(wrapper, "".join([*includes, f"/* {learner.fingerprint(DESK)} */\n"]))
@@ -64,8 +73,9 @@ def compiled_path_of(file):
 def sources_of(parts):
     """As an overlay wants them."""
     sources = {}
-    for file in (file for part in parts for file in part.files):
-        sources.setdefault(file.chapter, {})[file.name] = compiled_path_of(file)
+    for part in parts:
+        for file in part.files:
+            sources.setdefault(file.chapter, {})[file.name] = compiled_path_of(file, part)
     return sources
 
 
@@ -91,7 +101,7 @@ def written(part):
 
 def can_examine(part):
     """The reference cannot complete the files that only earlier releases asked for."""
-    return not unwritten(part) or (bool(written(part)) and all(file.contracts for file in part.files))
+    return not unwritten(part) or (bool(written(part)) and not is_of_earlier_release(part))
 
 
 def some_of(names):
@@ -189,6 +199,7 @@ def suites_on(part, sources, name=None):
     for suite in part.suites:
         chapter = Chapter(os.path.dirname(suite).split("/")[0], names)
         tests = [test for test in grading.tests_in(chapter, suite, f"{BUILD}/tests/{suite}") if name in (None, test.name)]
+        tests = [test for test in tests if not (is_of_earlier_release(part) and test.name in LATER_TESTS)]
         for test in tests:  # unlike in a lesson, no file is hidden
             test.program = overlay.link(f"tests/{suite}")
         yield tests
