@@ -7,9 +7,8 @@ enum txn_fate txn_round_fate(const struct txn_round *round, hlc_timestamp *times
                              const struct txn_round_part **refusal);
 
 /* Their leader_commit.c may call this shortcut for batches. Latching every key is always right. */
-static inline void leader_latch_by_batch(struct evaluation *evaluation,
-                                         const Cairn__TxnCommit *part,
-                                         void (*latch_keys)(struct evaluation *,
-                                                            const Cairn__TxnCommit *)) {
+static inline void
+leader_latch_by_batch(struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                      void (*latch_keys)(struct evaluation *, const Cairn__TxnCommit *)) {
     latch_keys(evaluation, part);
 }
