@@ -30,9 +30,9 @@ def number(given: str) -> int:
 
 def changed(paths: Iterable[str], arguments: Sequence[str]) -> list[str]:
     """The paths that are new or have changed since the commit of the argument SINCE=. Without that argument, or if git
-    does not know the commit, all of them."""
+    does not know the commit, all of them. A file that has only moved has not changed."""
     since = next((word.removeprefix("SINCE=") for word in arguments if word.startswith("SINCE=")), "")
-    edited = git("diff", "--name-only", "--no-renames", since, "--") if since else None
+    edited = git("diff", "--name-only", "--find-renames=100%", "--diff-filter=r", since, "--") if since else None
     if edited is None:
         return list(paths)
     return sorted(set(paths) & {*edited, *(git("ls-files", "--others", "--exclude-standard") or [])})
