@@ -41,8 +41,9 @@ class LabTest(grading.Test):
 
 def check_includes(lab: Lab) -> None:
     allowed = INCLUDE.findall(lab.stubs())
+    in_lib = {os.path.basename(path) for path in layout.sources("lib")}
     for name in INCLUDE.findall(read(lab.path)):
-        if name not in allowed and name not in map(os.path.basename, layout.sources("lib")):
+        if name not in allowed and name not in in_lib:
             raise Trouble(f"{lab.path} includes {name}. A lab is one file, which may include the C library, "
                           f"the headers in lib/, and {', '.join(allowed)}.")
 
