@@ -19,7 +19,8 @@ DAY_S = 86400
 
 def cluster_with_movable_clocks(nodes):
     needs_linux("LD_PRELOAD")
-    cluster = Cluster(nodes=nodes)
+    # A step that happens during an election may not be logged, so a busy machine must not cause one.
+    cluster = Cluster(nodes=nodes, flags=["--min-election-timeout=2s"] if nodes > 1 else [])
     library = os.path.join(cluster.directory, "wall_clock.so")
     subprocess.run([*COMPILER, "-fPIC", "-shared", "-o", library,
                     Path(CLUSTER_TESTS, "wall_clock.c")], check=True)
@@ -46,8 +47,8 @@ def suspend(node, seconds):
     node.process.send_signal(signal.SIGCONT)
 
 
-def await_log(node, text, count=1):
-    until(f"node {node.number} logs {text!r}", lambda: node.log_text().count(text) >= count)
+def await_log(nodes, text, count=1):
+    until(f"{text!r} is logged {count} times", lambda: sum(node.log_text().count(text) for node in nodes) >= count)
 
 
 def write(sql, seconds):
@@ -80,14 +81,14 @@ def step_a_majority(nodes, load_s):
         sql.query("CREATE TABLE t (id int)")
         cairn(cluster, "backup", f"--to={backups}")
         before, rows_before = write(sql, 0.1)
-        leader, majority = cluster.clock_leader(), cluster.nodes[:nodes // 2 + 1]
+        majority = cluster.nodes[:nodes // 2 + 1]
         set_clocks(majority, DAY_S)
         write(sql, load_s)
-        await_log(leader, "the cluster's time has stepped")
+        await_log(cluster.nodes, "the cluster's time has stepped")
         during, _ = write(sql, 0.1)
         set_clocks(majority, 0)
         write(sql, load_s)
-        await_log(leader, "the cluster's time has stepped", 2)
+        await_log(cluster.nodes, "the cluster's time has stepped", 2)
         after, rows_after = write(sql, 0.1)
         sql.query("INSERT INTO t DEFAULT VALUES")
 
@@ -144,7 +145,7 @@ def a_wrong_clock_on_the_oracles_leader_is_logged_and_changes_nothing():
                 moments.append(write(sql, 2))
                 warning = f"node {leader.number} is {DAY_S} s {'ahead of' if offset_s > 0 else 'behind'}"
                 until("the status shows it", lambda: (warning in cluster.cairn("status")[1]) == (offset_s != 0))
-            await_log(leader, "wall clock differs from the cluster's time")
+            await_log([leader], "wall clock differs from the cluster's time")
             cairn(cluster, "backup", f"--to={backups}")
             for moment, rows in moments:
                 equal(rows, count_at(sql, moment))

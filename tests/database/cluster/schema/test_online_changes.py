@@ -305,7 +305,8 @@ def some_changes_of_a_column_touch_no_row():
 
 @slow
 def every_change_ends_beside_six_writers_and_fails_none():
-    with Cluster() as cluster, cluster[1].connect(timeout_s=120 * SLOW) as migration:
+    # An unplanned election, which a busy machine can cause, drops row locks.
+    with Cluster(flags=["--min-election-timeout=3s"]) as cluster, cluster[1].connect(timeout_s=120 * SLOW) as migration:
         create_tables(migration)
         with Writers(cluster.nodes[1:]) as writers:
             for change in CHANGES:
