@@ -181,6 +181,7 @@ class Book:
         self.pages = written_pages()
         self.made = {}  # page made for a folder or a film: its text
         self.linked_sources = {}  # path: its text
+        self.pictures = {f"diagrams/{name}" for name in diagrams()}  # and any others that a page links to
         self.exercises = {file: chapter for chapter in map(Chapter, with_holes()) for file in chapter.files}
         self.broken = []  # (page, link)
         self.sources = {}  # name: the files of that name
@@ -199,11 +200,14 @@ class Book:
     def page_for(self, goal, page):
         """What stands in the book for a file or folder of the tree; None: there is no such thing."""
         full = os.path.join(ROOT, goal)
-        if goal in self.pages or goal.endswith(PICTURES) and os.path.exists(full):
+        if goal in self.pages:
             return goal
         if goal.startswith("..") or not os.path.exists(full):
             self.broken.append((page, goal))
             return None
+        if goal.endswith(PICTURES):
+            self.pictures.add(goal)
+            return goal
         if os.path.isdir(full):
             readme = os.path.normpath(os.path.join(goal, "README.md"))
             return readme if readme in self.pages else self.folder_page(goal)
@@ -302,9 +306,9 @@ class Book:
         for path in self.linked_sources:
             self.write(path + ".html", "")
         self.write(book_sources.FRAME + ".md", book_sources.FRAME_TEXT)
-        for name in diagrams():
-            os.makedirs(Path(self.docs, "diagrams", name).parent, exist_ok=True)
-            shutil.copy(Path(ROOT, "diagrams", name), Path(self.docs, "diagrams", name))
+        for path in self.pictures:
+            os.makedirs(Path(self.docs, path).parent, exist_ok=True)
+            shutil.copy(Path(ROOT, path), Path(self.docs, path))
         self.assets()
 
     def assets(self):
