@@ -61,6 +61,8 @@ def main() -> None:
         updates = int(sql.query("SELECT sum(n) FROM t").value)
     if writer.wait() != 0 or updates != len(lags):
         sys.exit(f"{len(lags)} of {updates} updates arrived; pgbench exited with {writer.returncode}")
+    if updates < 2:
+        sys.exit(f"pgbench made only {updates} updates; use more --seconds, or an idle machine")
     percentiles = statistics.quantiles(lags, n=100)
     print(f"{updates:,} updates at {updates / options.seconds:,.0f}/s, all delivered; lag: "
           f"median {percentiles[49] * 1000:.0f} ms, p99 {percentiles[98] * 1000:.0f} ms, max {max(lags) * 1000:.0f} ms")

@@ -89,6 +89,8 @@ def measure(server: Server, workload: str, client: Client, options: Namespace) -
         calls, counts = loop_calls(server) - called, server.counters() - counted
     if max(busy) > 150:
         sys.exit(f"bench: the nodes did not slow down; an event loop was {max(busy):.0f} % busy")
+    if counts["sql_statements"] == 0:
+        sys.exit("bench: no statement ran during the sample; use more --seconds, or an idle machine")
     total = sum(run.result() for run in runs)
     sampled = total * counts["sql_statements"] / (server.counters() - first)["sql_statements"]
     server.samples.add(server.column, {f"{workload}s per second": sampled / emulated_s,
