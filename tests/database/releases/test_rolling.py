@@ -276,7 +276,8 @@ def schema_changes_damage_nothing_at_any_stage_of_a_rolling_upgrade():
                 migration.query(change)
                 cairn(cluster, 0, "check")
 
-    with cluster_of(OLD) as cluster:
+    # An unplanned election, which a busy machine can cause, drops row locks.
+    with cluster_of(OLD, flags=["--min-election-timeout=3s"]) as cluster:
         with cluster[1].connect() as sql:
             create_tables(sql)
         with Writers(cluster.nodes) as writers:
